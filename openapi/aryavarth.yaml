@@ -5317,6 +5317,14 @@ components:
           $ref: '#/components/headers/CacheControl'
         Content-Encoding:
           $ref: '#/components/headers/GzipEncoding'
+        Aryavarth-History-Except:
+          description: |
+            With `undo` or `at`: the prefixes that the response leaves out, because `--history-except` has dropped their
+            history of that time. Percent-encoded, and separated by commas. Names only prefixes below which the caller
+            may write some key. Absent if there are none.
+          schema:
+            type: string
+          example: counters/,sessions/
         X-Accel-Buffering:
           $ref: '#/components/headers/AccelBuffering'
         X-Content-Type-Options:
@@ -7253,8 +7261,8 @@ components:
                 detail: the store has dropped tombstones that came after revision 9
     PastNotKept:
       description: |
-        The history does not reach back far enough (`--history`). `since` in the problem is the time from which it is
-        complete.
+        The history does not reach back far enough (`--history`, `--history-except`). `since` in the problem is the time
+        from which it is complete for the requested keys.
       x-problems:
         - past-not-kept
       headers:
@@ -7774,8 +7782,8 @@ components:
         partial:
           type: boolean
           description: |
-            `Mark`: true if the token may read only some of the requested keys. The feed omits the others. Otherwise
-            absent.
+            `Mark`: true if the token may read only some of the requested keys. The feed omits the others. Also true if
+            the response has `Aryavarth-History-Except`. Otherwise absent.
         elsewhere:
           type: boolean
           description: |

@@ -60,7 +60,7 @@ struct ary_change {
 	uint64_t store; /* Mark: identifies the store of the feed; 0: not stated */
 	struct ary_feed_position position; /* Mark: where it stands in a backup folder */
 	uint64_t timeline;		   /* Mark: the timeline that has `seq`; 0: not stated */
-	bool partial;	/* Mark: the feed omits keys that its client may not read */
+	bool partial;	/* Mark: the feed omits keys, for lack of permission or of history */
 	bool elsewhere; /* Mark: the feed lacks keys that other shards own */
 };
 

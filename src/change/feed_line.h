@@ -25,7 +25,7 @@ struct ary_feed_mark {
 	uint64_t time_ms;
 	uint64_t timeline;  /* the ID of the timeline that has `seq`; 0: omitted */
 	uint64_t store;	    /* the store's id; 0: omitted from the line */
-	bool is_partial;    /* the feed omits keys that the client may not read */
+	bool is_partial;    /* the feed omits keys, for lack of permission or of history */
 	bool has_elsewhere; /* the feed omits keys that other shards own */
 	bool has_old_order; /* put the field `elsewhere` after `cmd`, as earlier versions did */
 	/* in a paged undo: the cursor of the next page, written without JSON escaping. Empty: there

@@ -27,7 +27,7 @@ enum { REQUESTED_BYTES_MAX = 512 };
 	"*, Accept-Ranges, Allow, Aryavarth-Durability, Aryavarth-Expires, Aryavarth-Seq, "        \
 	"Content-Digest, Content-Encoding, Content-Location, Content-Range, Date, ETag, Link, "    \
 	"Location, Preference-Applied, Repr-Digest, Retry-After, Server-Timing, Vary, "            \
-	"X-Request-Id"
+	"X-Request-Id, Aryavarth-History-Except"
 
 /* The response to a preflight depends on these fields. */
 #define PREFLIGHT_VARY "Origin, Access-Control-Request-Method, Access-Control-Request-Headers"

@@ -38,6 +38,7 @@ struct stream {
 	struct ary_history_changes_options options;
 	struct ary_buf prefix;
 	struct ary_buf next;
+	struct ary_buf excepted; /* for ARY_UNDO_EXCEPT_HEADER; set before the call is woken */
 	/* a reference to the client's grant; NULL: the client may write all keys */
 	struct ary_grant *grant;
 	struct ary_history_changes *changes; /* NULL after the last chunk */
@@ -66,6 +67,7 @@ static void free_stream(struct stream *stream)
 	ary_grant_unref(stream->grant);
 	ary_buf_release(&stream->prefix);
 	ary_buf_release(&stream->next);
+	ary_buf_release(&stream->excepted);
 	ary_buf_release(&stream->chunk);
 	ary_mutex_release(&stream->lock);
 	free(stream);
@@ -261,6 +263,16 @@ enum ary_step ary_undo_check_selectors(struct ary_call *call)
 	return ARY_STEP_GO_ON;
 }
 
+static bool list_prefixes(const struct ary_prefixes *prefixes, struct ary_buf *out)
+{
+	bool fits = true;
+
+	for (size_t i = 0; fits && i < prefixes->count; i++)
+		fits = (i == 0 || ary_buf_append(out, ary_bytes_of(","))) &&
+		       ary_percent_encode(ary_buf_view(&prefixes->items[i].text), out);
+	return fits;
+}
+
 /* Opens the stream of changes for an undo or a point-in-time export, and produces the first chunk
  * of the response. */
 static enum ary_status begin_changes(struct ary_history_request *request,
@@ -272,6 +284,8 @@ static enum ary_status begin_changes(struct ary_history_request *request,
 
 	if (status != ARY_OK)
 		return status;
+	if (!list_prefixes(ary_history_changes_excepted(stream->changes), &stream->excepted))
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for a header");
 	ary_mutex_lock(&stream->lock);
 	stream->is_producing = true;
 	stream->heartbeat_ms = request->launched_ms + HEARTBEAT_MS;
@@ -360,6 +374,9 @@ void ary_undo_finish(struct ary_api *api, struct ary_call *call)
 	ary_respond_owned(response, 200, "application/x-ndjson", &body);
 	ary_response_constant(response, "Cache-Control", "no-store");
 	ary_response_constant(response, "X-Accel-Buffering", "no");
+	if (stream->excepted.size > 0)
+		ary_response_plain(response, ARY_UNDO_EXCEPT_HEADER,
+				   ary_buf_view(&stream->excepted));
 	if (is_ready && stream->is_end)
 		return;
 	call->work = NULL;

@@ -11,6 +11,10 @@
 
 #include "api/api.h"
 
+/* The response header that names the excepted prefixes which an undo or export leaves out. They are
+ * percent-encoded, and separated by commas. */
+#define ARY_UNDO_EXCEPT_HEADER "Aryavarth-History-Except"
+
 /* Refuses CALL, a GET of /changes, if it has `?limit` or `?next` but no `?undo`. Returns RESPOND
  * then, and GO_ON otherwise. */
 enum ary_step ary_undo_check_selectors(struct ary_call *call);

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "api/history/undo.h"
 #include "api/message/uri.h"
 #include "app/client/local.h"
 #include "app/options/console.h"
@@ -215,6 +216,30 @@ enum ary_status ary_change_stream_get(struct ary_change_stream *changes,
 	return get(changes, &older, visit, context, err);
 }
 
+void ary_change_stream_warn_prefix(struct ary_bytes prefix)
+{
+	ary_warn("the keys below '%.*s' are left out: their history of that time was not kept, "
+		 "because of --history-except",
+		 (int)prefix.size, (const char *)prefix.data);
+}
+
+bool ary_change_stream_warn_excepted(const struct ary_change_stream *changes)
+{
+	const char *header = ary_transfer_header(&changes->transfer, ARY_UNDO_EXCEPT_HEADER);
+
+	for (struct ary_bytes rest = ary_bytes_of(header); rest.size > 0;) {
+		struct ary_bytes text = ary_bytes_trim(ary_bytes_cut(rest, ',', &rest));
+		struct ary_buf storage = {.size = 0};
+		struct ary_bytes prefix;
+
+		if (ary_percent_decode(text, &storage, &prefix) != ARY_OK)
+			prefix = text;
+		ary_change_stream_warn_prefix(prefix);
+		ary_buf_release(&storage);
+	}
+	return *header != '\0';
+}
+
 static bool is_undo(const struct ary_change_query *query)
 {
 	return query->history_param != NULL && strcmp(query->history_param, "undo") == 0;
@@ -254,7 +279,7 @@ enum ary_exit ary_change_stream_read(const struct ary_config *config,
 		explain_abort(&changes, query, &err);
 	if (status == ARY_OK && mark_out != NULL)
 		*mark_out = changes.mark;
-	if (status == ARY_OK && changes.mark.partial)
+	if (status == ARY_OK && changes.mark.partial && !ary_change_stream_warn_excepted(&changes))
 		ary_warn("the output is incomplete: the token may not read all of these keys");
 	if (status == ARY_OK && changes.mark.elsewhere)
 		ary_warn(ARY_SHARD_WARNING "%s",

@@ -54,6 +54,7 @@ static enum ary_status read_changes(struct ary_history_changes *changes, ary_cha
 				    void *context, struct ary_change *mark_out,
 				    struct ary_error *err)
 {
+	const struct ary_prefixes *excepted = ary_history_changes_excepted(changes);
 	struct ary_buf text = {.size = 0};
 	enum ary_status status = ARY_OK;
 	bool is_end = false;
@@ -65,6 +66,8 @@ static enum ary_status read_changes(struct ary_history_changes *changes, ary_cha
 			status = ARY_CANCELLED;
 	}
 	ary_buf_release(&text);
+	for (size_t i = 0; status == ARY_OK && i < excepted->count; i++)
+		ary_change_stream_warn_prefix(ary_buf_view(&excepted->items[i].text));
 	return status;
 }
 

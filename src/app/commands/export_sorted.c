@@ -139,7 +139,9 @@ static enum ary_status handle_change(struct sorter *sorter, const struct ary_cha
 		return add_location(sorter, change);
 	case ARY_CHANGE_MARK:
 		sorter->mark_ms = change->time_ms;
-		sorter->needs_placement = change->elsewhere && !change->partial &&
+		/* An export that only lacks excepted prefixes is partial, but has the map. */
+		sorter->needs_placement = change->elsewhere &&
+					  (!change->partial || sorter->placement.size > 0) &&
 					  *sorter->config->prefix == '\0';
 		return ARY_OK;
 	default:

@@ -258,7 +258,8 @@ enum ary_exit ary_cmd_import(const struct ary_config *config)
 		return code;
 	if (report.is_partial)
 		ary_warn("this backup is not complete: it was made without "
-			 "permission to read all keys, so some keys are missing");
+			 "permission to read all keys, or without the history of some prefixes, "
+			 "so some keys are missing");
 	/* Do not count the empty lines that the import source puts between files. */
 	report.lines -= config->argument_count - 1;
 	report.skipped -= config->argument_count - 1;

@@ -202,7 +202,7 @@ static enum ary_status read_shard(struct sharded *sharded, struct ary_shard_clie
 		*err = sharded->undo.err;
 	if (status == ARY_OK)
 		sharded->undo.mark = changes.mark;
-	if (status == ARY_OK && changes.mark.partial)
+	if (status == ARY_OK && changes.mark.partial && !ary_change_stream_warn_excepted(&changes))
 		ary_warn("%.100s: the token may write only some of the keys",
 			 ary_shard_name(shard));
 	ary_change_stream_close(&changes);

@@ -16,6 +16,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "env/variable.h"
+#include "store/datadir/except_list.h"
 
 static const struct ary_option options[] = {
 /* NOLINTBEGIN(bugprone-macro-parentheses): each argument is all of an initializer */
@@ -161,6 +162,9 @@ static enum ary_status read_option(struct parser *parser, const char *word, stru
 	/* The last one would win, and the user would believe that both prefixes are deleted. */
 	if (parser->given[at] && at == ARY_OPTION_prefix && parser->command == ARY_FOR_RM)
 		return ary_fail(err, ARY_INVALID, "rm takes one --prefix; run it once for each");
+	if (parser->given[at] && at == ARY_OPTION_history_except)
+		return ary_fail(err, ARY_INVALID, "give %s once, with commas between the prefixes",
+				flag);
 	parser->config->is_repeated[at] = parser->given[at];
 	parser->given[at] = true;
 	return assign(&options[at], flag, value, parser->config, err);
@@ -337,6 +341,8 @@ enum ary_status ary_config_load(uint64_t command, int count, char *const *words,
 		status = choose_store(&parser, err);
 	if (status == ARY_OK && !config.help)
 		status = fill_defaults(&parser, err);
+	if (status == ARY_OK && !config.help)
+		status = ary_except_list_check(config.history_except, err);
 	if (status == ARY_OK && !config.help && uses_server(&parser))
 		status = ary_client_token_load(config.token_file, &config.token, err);
 	if (status != ARY_OK) {

@@ -128,7 +128,7 @@ struct ary_config {
 #undef OPTION
 	bool is_set[ARY_OPTION_COUNT]; /* the option was set by a flag or environment variable */
 	bool is_repeated[ARY_OPTION_COUNT]; /* the flag was given again; its last value counts */
-	char *variables[ARY_OPTION_COUNT];  /* the value of each variable in use; owned */
+	char *variables[ARY_OPTION_COUNT];  /* each variable in use, or inherited text; owned */
 	/* --help or -h was given. The rest of the command line is then not parsed, and neither
 	 * environment variables nor defaults are applied. */
 	bool help;

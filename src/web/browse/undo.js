@@ -25,10 +25,14 @@ async function checkOwner(prefix) {
 }
 
 // What makes the keys below PREFIX as they were at WHEN: for each key the lines that do it. A long
-// value has several.
+// value has several. `warning` names the prefixes that the plan leaves out, if any.
 async function readWayBack(prefix, when) {
   await checkOwner(prefix)
-  return parseWayBack(await ask(`changes?undo=${when}&prefix=${prefix}&${consistency()}`))
+  const reply = await ask(`changes?undo=${when}&prefix=${prefix}&${consistency()}`)
+  const excepted = reply.headers.get('Aryavarth-History-Except')?.split(',')
+  const names = excepted?.map(name => show(name)).join(', ')
+  const warning = names ? `Left out, because their history was not kept: keys in ${names}.` : ''
+  return {found: await parseWayBack(reply), warning}
 }
 
 async function parseWayBack(reply) {
@@ -49,7 +53,7 @@ async function parseWayBack(reply) {
 
 // The server changes no key that somebody has written since it made these lines. The caller has
 // left out LEFT more keys for the same reason.
-async function sendBack(found, left = 0) {
+async function sendBack(found, left = 0, warning = '') {
   const body = new Blob(found.flatMap(({lines}) => lines))
   const reply = await (await ask('changes', {method: 'POST', body})).json()
   const {sets, removes, conflicts = 0} = reply // Conflicts are also counted in the other two.
@@ -57,7 +61,8 @@ async function sendBack(found, left = 0) {
   left += conflicts
   const done = `${countText(sets + removes - conflicts, 'key')} restored.`
   const others = `Skipped because of a concurrent write: ${countText(left, 'key')}.`
-  notify(done, left ? others : '', left ? 'error' : '')
+  const detail = `${left ? others : ''} ${warning}`.trim()
+  notify(done, detail, detail ? 'error' : '')
 }
 
 // ---- The page of a folder ----
@@ -115,9 +120,11 @@ async function contentOfFolder(asked) {
   const times = timesOf(asked)
   if (!asked.past) return [times, note('Choose a point in time to see what has changed since.')]
   try {
-    const found = await readWayBack(asked.prefix, asked.past)
-    if (found.length > 0) return [times, ...choiceOf(found)]
-    return [times, note('All keys match that point in time. Try another one.')]
+    const {found, warning} = await readWayBack(asked.prefix, asked.past)
+    const head = warning ? [times, make('p', {className: 'bad'}, warning)] : [times]
+    if (found.length > 0) return [...head, ...choiceOf(found)]
+    const keys = warning ? 'All other keys' : 'All keys'
+    return [...head, note(`${keys} match that point in time. Try another one.`)]
   } catch (error) {
     if (!error.status || error instanceof Outage) throw error
     return [times, make('p', {className: 'bad'}, error.message), note(error.remedy)]
@@ -149,8 +156,8 @@ async function removeFolder(prefix) {
   const {deleted} = await (await ask(`keys?prefix=${prefix}`, {method: 'DELETE'})).json()
   await renderAgain()
   offerUndo(`${countText(deleted, 'key')} deleted.`, async () => {
-    const found = await readWayBack(prefix, seq)
+    const {found, warning} = await readWayBack(prefix, seq)
     const gone = found.filter(({isGone}) => isGone)
-    await sendBack(gone, found.length - gone.length)
+    await sendBack(gone, found.length - gone.length, warning)
   })
 }

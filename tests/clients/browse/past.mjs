@@ -205,6 +205,18 @@ await check('only a token that may write gets the past, and it sees who wrote', 
   }
 })
 
+await check('the history of a folder names an excepted prefix that it leaves out', async () => {
+  const server = await new Server(await freePort(), '--history-except', 'app/n:').start()
+  await put('app/n:1', 'first', {}, server)
+  const {seq} = await (await fetch(`${server.url}/changes?after=now`)).json()
+  await put('app/n:1', 'second', {}, server)
+  await (await fetch(`${server.url}/compact`, {method: 'POST'})).text()
+  const page = await openPage(server.url, `/browse#prefix=app/&past=${seq}`)
+  await page.getByText('their history was not kept: keys in app/n:.').waitFor()
+  await page.context().close()
+  await server.kill()
+})
+
 await open.kill()
 await guarded.kill()
 await finish()
