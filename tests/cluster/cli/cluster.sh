@@ -11,7 +11,8 @@
 # One token has a name. Everybody else may do everything, too.
 "$aryavarth" token alice write >"$work/tokens" 2>"$work/alice"
 echo 'anyone admin -' >>"$work/tokens"
-start_steady --tokens "$work/tokens"
+# An automatic compaction would change what the requested ones find.
+start_steady --tokens "$work/tokens" --compact-stale-bytes 0
 
 # same_everywhere KEY FILE
 same_everywhere() {
