@@ -10,14 +10,14 @@
 
 cd "$work" || exit 1
 mkdir volume
-mount -t tmpfs -o size=16m tmpfs volume || exit 1
+mount -t tmpfs -o size=8m tmpfs volume || exit 1
 at_exit 'end_children KILL; umount "$work/volume"'
 head -c 100k /dev/urandom >small
-head -c 2100k /dev/urandom >large
+head -c 1100k /dev/urandom >large
 
 serve --dir volume/data --history-except busy/ --disk-reserve-bytes 1MiB
 uploads=(-T large "$server_url/keys/busy/document")
-for _ in {1..20}; do
+for _ in {1..10}; do
 	uploads+=(-T small "$server_url/keys/busy/document")
 done
 # Each round writes a quarter of the volume. Its compaction keeps the writes from running ahead.

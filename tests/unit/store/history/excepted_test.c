@@ -107,8 +107,7 @@ static const char *lines(struct store_test *test, struct ary_history_changes_opt
 	ary_history_close(history);
 	if (status == ARY_OK)
 		snprintf(text, sizeof(text), "%.*s", (int)out.size, out.data);
-	else
-		assert_int_equal(status, ARY_FORGOTTEN);
+	assert_true(status == ARY_OK || status == ARY_FORGOTTEN);
 	ary_buf_release(&out);
 	return status == ARY_OK ? text : GONE;
 }
