@@ -319,9 +319,25 @@ static enum ary_status compact(struct ary_connection *remote, bool full,
 	return out->status;
 }
 
-enum ary_exit ary_remote_compact(const struct ary_config *config, struct ary_compaction_report *out)
+static enum ary_status fetch_stats(struct ary_connection *remote, bool is_pinned,
+				   struct ary_stats *out, struct ary_error *err)
+{
+	const struct ary_transfer_request request = {
+		.method = ARY_GET,
+		.path = "/stats",
+		.is_pinned = is_pinned,
+	};
+	enum ary_status status =
+		ary_transfer_run(&remote->transfer, &remote->server, &request, err);
+
+	return status == ARY_OK ? ary_report_read_stats(&remote->transfer.reply, out, err) : status;
+}
+
+enum ary_exit ary_remote_compact(const struct ary_config *config, struct ary_compaction_report *out,
+				 uint64_t *history_bytes_out)
 {
 	struct ary_error err = {.status = ARY_OK};
+	struct ary_stats stats;
 	struct ary_connection remote;
 	enum ary_exit code = ary_connection_open(config, &remote);
 
@@ -329,6 +345,8 @@ enum ary_exit ary_remote_compact(const struct ary_config *config, struct ary_com
 		return code;
 	if (compact(&remote, config->full, out, &err) != ARY_OK)
 		code = ary_connection_report(&remote, NULL, &err);
+	else if (fetch_stats(&remote, true, &stats, &err) == ARY_OK)
+		*history_bytes_out = stats.history_bytes;
 	ary_connection_close(&remote);
 	return code;
 }
@@ -475,7 +493,6 @@ enum ary_exit ary_remote_multiget(const struct ary_config *config, bool with_val
 enum ary_exit ary_remote_stats(const struct ary_config *config, struct ary_stats *out,
 			       struct ary_buf *text_out)
 {
-	const struct ary_transfer_request request = {.method = ARY_GET, .path = "/stats"};
 	struct ary_error err = {.status = ARY_OK};
 	struct ary_connection remote;
 	enum ary_exit code = ary_connection_open(config, &remote);
@@ -483,9 +500,7 @@ enum ary_exit ary_remote_stats(const struct ary_config *config, struct ary_stats
 
 	if (code != ARY_EXIT_OK)
 		return code;
-	status = ary_transfer_run(&remote.transfer, &remote.server, &request, &err);
-	if (status == ARY_OK)
-		status = ary_report_read_stats(&remote.transfer.reply, out, &err);
+	status = fetch_stats(&remote, false, out, &err);
 	if (status == ARY_OK && !ary_buf_append(text_out, ary_buf_view(&remote.transfer.body)))
 		status = ary_fail(&err, ARY_NO_MEMORY, "no memory for the response");
 	if (status != ARY_OK)

@@ -36,9 +36,10 @@ enum ary_exit ary_remote_write(const struct ary_config *config, const struct ary
 enum ary_exit ary_remote_remove_prefix(const struct ary_config *config, uint64_t *deleted_out);
 
 /* Starts a compaction, or joins the running one, and waits without a timeout until it ends. Sets
- * *OUT to the compaction's report. */
-enum ary_exit ary_remote_compact(const struct ary_config *config,
-				 struct ary_compaction_report *out);
+ * *OUT to the compaction's report, and *HISTORY_BYTES_OUT to the size of the history after it, if
+ * the server tells that. */
+enum ary_exit ary_remote_compact(const struct ary_config *config, struct ary_compaction_report *out,
+				 uint64_t *history_bytes_out);
 
 /* Calls VISIT for each key that begins with CONFIG's `prefix`, for at most `limit` keys, and
  * END_PAGE after each page. Either function may return false to end the listing. */

@@ -108,8 +108,9 @@ static void print_compaction(const struct ary_compaction_report *report)
 }
 
 static enum ary_exit local_compact(const struct ary_config *config,
-				   struct ary_compaction_report *out)
+				   struct ary_compaction_report *out, uint64_t *history_bytes_out)
 {
+	struct ary_stats stats;
 	struct ary_store *store;
 	enum ary_exit code = ary_local_open(config, ARY_LOCAL_COMPACT, &store);
 
@@ -117,18 +118,24 @@ static enum ary_exit local_compact(const struct ary_config *config,
 		return code;
 	if (ary_local_compact(store, config->full, out) != ARY_OK)
 		code = ary_local_refused(&out->error);
+	ary_store_stats(store, &stats);
+	*history_bytes_out = stats.history_bytes;
 	return ary_local_close(store, code);
 }
 
 enum ary_exit ary_cmd_compact(const struct ary_config *config)
 {
 	struct ary_compaction_report report;
-	enum ary_exit code = config->on_server ? ary_remote_compact(config, &report)
-					       : local_compact(config, &report);
+	uint64_t history_bytes = UINT64_MAX; /* unknown */
+	enum ary_exit code = config->on_server ? ary_remote_compact(config, &report, &history_bytes)
+					       : local_compact(config, &report, &history_bytes);
 
-	if (code == ARY_EXIT_OK)
-		print_compaction(&report);
-	return code;
+	if (code != ARY_EXIT_OK)
+		return code;
+	print_compaction(&report);
+	if (history_bytes != UINT64_MAX)
+		print_number("history_bytes", history_bytes);
+	return ARY_EXIT_OK;
 }
 
 /* ---- verify ---- */
