@@ -23,7 +23,10 @@ groups:
             GET /readyz has the reason: a full disk, a failed write or fsync, or a long start.
       - alert: AryavarthDiskFillsUp
         # A short window and a long "for" keep a single import from firing the alert.
-        expr: predict_linear(aryavarth_disk_free_bytes[30m], 24 * 3600) < 0
+        # History yields to writes, so it counts as free.
+        expr: >-
+          predict_linear(aryavarth_disk_free_bytes[30m], 24 * 3600)
+          + predict_linear(aryavarth_history_bytes[30m], 24 * 3600) < 0
         for: 3h
         labels:
           severity: warning

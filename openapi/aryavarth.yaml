@@ -2143,6 +2143,7 @@ paths:
       summary: Get statistics.
       parameters:
         - $ref: '#/components/parameters/Traffic'
+        - $ref: '#/components/parameters/HistoryState'
       responses:
         '200':
           $ref: '#/components/responses/Stats'
@@ -2170,6 +2171,7 @@ paths:
       summary: The same as GET, without the body.
       parameters:
         - $ref: '#/components/parameters/Traffic'
+        - $ref: '#/components/parameters/HistoryState'
       responses:
         '200':
           $ref: '#/components/responses/Stats'
@@ -4057,6 +4059,14 @@ components:
       required: false
       allowEmptyValue: true
       description: Also report the requests and the latency of the last five minutes.
+      schema:
+        type: boolean
+    HistoryState:
+      name: history
+      in: query
+      required: false
+      allowEmptyValue: true
+      description: Also report whether history was dropped early.
       schema:
         type: boolean
     Verbose:
@@ -8100,7 +8110,9 @@ components:
           minimum: 0
         reclaimed_bytes:
           $ref: '#/components/schemas/Count'
-          description: How much smaller the log became, if the compaction succeeded.
+          description: |
+            How much smaller the log became, if the compaction succeeded. Old values stay on the disk as history;
+            see `history_bytes` in `GET /stats`.
         result:
           type: string
           description: '`ok` or the name of a problem, for the last compaction that finished.'
@@ -8471,7 +8483,7 @@ components:
           description: Free space on the file system of the store.
         disk_reserve_bytes:
           $ref: '#/components/schemas/Count'
-          description: The value of `--disk-reserve-bytes`. With less free space, only deletes are accepted.
+          description: The free space that only deletes and compaction may use. At least `--disk-reserve-bytes`.
         history_bytes:
           $ref: '#/components/schemas/Count'
           description: |
@@ -8538,6 +8550,11 @@ components:
         fault:
           type: string
           description: Why the store is read-only.
+        history_dropped_early:
+          type: boolean
+          description: |
+            Only with `?history`: since its start, the server has dropped history early, and `history_since` is
+            still later than `--history` asks for.
         traffic:
           $ref: '#/components/schemas/Traffic'
         jwt:

@@ -48,6 +48,12 @@ static inline uint64_t ary_max_u64(uint64_t a, uint64_t b)
 	return a > b ? a : b;
 }
 
+/* Saturating subtraction: returns A - B, or 0 if B is larger. */
+static inline uint64_t ary_less_u64(uint64_t a, uint64_t b)
+{
+	return a > b ? a - b : 0;
+}
+
 enum { ARY_U64_DIGITS_MAX = 20, ARY_HEX32_DIGITS = 8 };
 
 /* Writes VALUE in decimal, without a terminator. Returns the number of digits. */

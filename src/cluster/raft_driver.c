@@ -14,6 +14,7 @@
 #include "cluster/invariants.h"
 #include "store/feed/feed.h"
 #include "store/raftlog/raft_log.h"
+#include "store/space/room.h"
 
 enum {
 	/* How long the leader waits for a quorum to store a group commit. Each GROUP_BYTES_PER_MS
@@ -206,7 +207,7 @@ static enum ary_status receive(struct ary_cluster *cluster, struct ary_inbound_m
 		return ARY_OK;
 	/* With a full disk, treat the message as a heartbeat. The node catches up when it has room
 	 * again. */
-	if (message->count > 0 && !ary_raft_log_has_room(store, inbound->lines.size))
+	if (message->count > 0 && !ary_room_make_for_entries(store, inbound->lines.size))
 		message->count = 0;
 	if (message->count == 0)
 		message->members = NULL;

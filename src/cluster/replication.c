@@ -14,6 +14,7 @@
 #include "cluster/cluster_private.h"
 #include "cluster/invariants.h"
 #include "store/raftlog/raft_log.h"
+#include "store/space/room.h"
 
 enum {
 	/* The target size of the entries in one message; an atomic batch is never split. Each
@@ -261,7 +262,7 @@ static void send_message(struct ary_cluster *cluster, const struct ary_raft_mess
 		return;
 	copy.time_ms = ary_raft_log_now_ms(store_of(cluster));
 	copy.is_full = message->kind == ARY_RAFT_APPEND_ENTRIES_RESULT &&
-		       !ary_raft_log_can_write(store_of(cluster));
+		       !ary_room_is_left(store_of(cluster));
 	if (message->kind == ARY_RAFT_APPEND_ENTRIES) {
 		send_append_entries(cluster, to, &copy, connection);
 		return;

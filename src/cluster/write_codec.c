@@ -169,7 +169,11 @@ bool ary_write_codec_put(struct ary_buf *out, const struct ary_write *first, uin
 	done = done && ary_wire_put_text(out, first->by);
 	if (first->op == ARY_WRITE_UPDATE)
 		return done && put_update(out, first->update);
-	return done && (!first->may_restore || ary_wire_put_number(out, 1));
+	/* Optional fields, which earlier program versions ignore. */
+	if (first->may_restore || first->following_bytes > 0)
+		done = done && ary_wire_put_number(out, first->may_restore ? 1 : 0);
+	return done &&
+	       (first->following_bytes == 0 || ary_wire_put_number(out, first->following_bytes));
 }
 
 /* Decodes the set of seqs of an If-Match or If-None-Match precondition. Stores the seqs at *SEQS,
@@ -280,6 +284,8 @@ enum ary_status ary_write_codec_read(struct ary_wire *wire, struct ary_decoded_w
 		read_update(wire, out);
 	else if (!wire->is_bad && wire->rest.size > 0)
 		out->writes[0].may_restore = ary_wire_number(wire) != 0;
+	if (out->writes[0].op == ARY_WRITE_PART && !wire->is_bad && wire->rest.size > 0)
+		out->writes[0].following_bytes = ary_wire_number(wire);
 	if (!wire->is_bad)
 		return ARY_OK;
 	ary_write_codec_release(out);

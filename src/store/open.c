@@ -11,6 +11,7 @@
 #include "change/restoring.h"
 #include "index/expiry_queue.h"
 #include "store/archive/archive.h"
+#include "store/archive/retention.h"
 #include "store/archive/table.h"
 #include "store/cache/cache.h"
 #include "store/cache/marker.h"
@@ -21,15 +22,18 @@
 #include "store/commit/watermark_file.h"
 #include "store/compaction/audit.h"
 #include "store/compaction/compactor.h"
+#include "store/compaction/trigger.h"
 #include "store/core/state.h"
 #include "store/datadir/except_list.h"
 #include "store/feed/store_id.h"
+#include "store/history/key_index_builder.h"
 #include "store/history/worker.h"
 #include "store/placement/write_guard.h"
 #include "store/raftlog/raft_log.h"
 #include "store/recovery/recover.h"
 #include "store/recovery/scrub.h"
 #include "store/recovery/snapshot.h"
+#include "store/space/space.h"
 #include "store/timeline/timeline.h"
 
 void ary_store_options_default(struct ary_store_options *out)
@@ -44,7 +48,7 @@ void ary_store_options_default(struct ary_store_options *out)
 		.part_bytes = UINT64_C(256) << 10,
 		.queue_bytes_max = UINT64_C(64) << 20,
 		.disk_reserve_bytes = UINT64_C(8) << 20,
-		.cache_stall_ms = 10000,
+		.stall_ms = 10000,
 		.rotate_bytes = UINT64_C(1) << 30,
 		.compact_stale_bytes = UINT64_C(256) << 20,
 		.compact_percent = 25,
@@ -85,6 +89,11 @@ static struct ary_store *new_store(const struct ary_store_options *options)
 		.consider_compaction = ary_compactor_consider,
 		.wake_compactor = ary_compactor_wake,
 		.give_up_snapshot = ary_snapshot_disable,
+		.drop_key_indexes = ary_key_index_builder_drop_all,
+		.count_archive = ary_archive_count_bytes,
+		.yield_archive = ary_archive_yield,
+		.count_reclaimable = ary_trigger_count_reclaimable,
+		.hasten_compaction = ary_compactor_hasten,
 	};
 	ary_rwlock_init(&store->batch_lock);
 	ary_segment_table_init(&store->segments);
@@ -98,6 +107,7 @@ static struct ary_store *new_store(const struct ary_store_options *options)
 	ary_mutex_init(&store->visibility.lock);
 	store->committer.raft_log = ary_raft_log_create();
 	store->placements = ary_placements_state_create();
+	store->space = ary_space_create(options);
 	store->archive = ary_archive_table_create();
 	store->history = ary_history_worker_create();
 	store->scrubber = ary_scrubber_create();
@@ -132,6 +142,7 @@ static void free_store(struct ary_store *store)
 	ary_cache_destroy(store->cache);
 	ary_compactor_destroy(store->compactor);
 	ary_archive_table_destroy(store->archive);
+	free(store->space);
 	ary_scrubber_destroy(store->scrubber);
 	ary_mutex_release(&store->fault_lock);
 	ary_mutex_release(&store->timelines.lock);
@@ -291,7 +302,7 @@ void ary_store_stats(struct ary_store *store, struct ary_stats *out)
 		.compactions_cancelled = atomic_load(&store->counters.compactions_cancelled),
 		.queue_bytes = ary_commit_queue_bytes(store),
 		.disk_free_bytes = free_bytes,
-		.disk_reserve_bytes = store->options.disk_reserve_bytes,
+		.disk_reserve_bytes = ary_space_reserve_bytes(store),
 		.recovered_records = store->recovered_records,
 		.recovered_torn_bytes = store->recovered_torn_bytes,
 		.recovered_uncommitted = store->recovered_uncommitted,

@@ -74,23 +74,21 @@ struct ary_store_options {
 	/* Backpressure: limits the bytes of the writes that are queued or being committed. Further
 	 * writes get BUSY, except those of an upload and those with `is_bounded`. */
 	uint64_t queue_bytes_max;
-	/* With less free disk space than this, writes other than deletes get NO_SPACE. */
+	/* The least free disk space that values leave (store/space/space.h). 0: no reserve. */
 	uint64_t disk_reserve_bytes;
+	/* How long writes stall while neither eviction nor compaction makes room for them. */
+	uint64_t stall_ms;
 	/* ---- A store that is a cache (store/cache/cache.h) ---- */
 	/* Values are evicted when the live bytes exceed this size. 0: never. Not with
 	 * `replicator`. */
 	uint64_t cache_bytes;
-	/* How long writes wait while neither eviction nor compaction can make room for them. Then
-	 * they get NO_SPACE. */
-	uint64_t cache_stall_ms;
 	bool becomes_cache; /* with `cache_bytes`: accept a store that has keys and is no cache */
 	bool ends_cache;    /* without `cache_bytes`: the store stops being marked as a cache */
 	/* ---- Performance ---- */
-	/* A segment is sealed at this size. On a nearly full disk it is sealed sooner: at a quarter
-	 * of the free space, or at 1 MiB if that is more. */
+	/* A segment is sealed at this size, or sooner on a small volume (store/space/space.h). */
 	uint64_t rotate_bytes;
-	/* Automatic compaction starts at this many stale bytes, or sooner if half of the log is
-	 * stale or the disk is full. 0: never. */
+	/* Automatic compaction starts at this many stale bytes, or sooner on a small log or
+	 * volume (store/compaction/trigger.h). 0: never. */
 	uint64_t compact_stale_bytes;
 	/* Automatic compaction rewrites a segment if at least this percentage of it is stale. */
 	uint64_t compact_percent;
@@ -111,8 +109,7 @@ struct ary_store_options {
 	 * (store/datadir/except_list.h). Borrowed until the close. NULL: none. */
 	const char *history_except;
 	/* Size limit of the archive. If 0, the limit is automatic: the peak size of the log during
-	 * the last `history_ms`, plus a margin. In either case the archive takes at most half of
-	 * the free disk space. */
+	 * the last `history_ms`, plus a margin. */
 	uint64_t history_bytes_max;
 	/* Used only if `history_bytes_max` is 0. The archive may then exceed the peak size of the
 	 * log by this many bytes, or by a tenth of the disk if that is more. */
@@ -321,6 +318,7 @@ struct ary_write {
 	 * upload whose parts become the value; `value` is empty then. See store/core/upload.h. */
 	struct ary_upload *upload;
 	uint64_t part; /* For a Part write: the number of the part in its upload, from 0 on. */
+	uint64_t following_bytes; /* for a Part write: how much of the value is known to follow */
 	/* for ARY_WRITE_MEMBERS: the requested membership change (cluster/membership.h) */
 	const struct ary_membership_request *membership;
 	struct ary_update *update; /* for ARY_WRITE_UPDATE; see store/update/update.h */
@@ -554,6 +552,7 @@ struct ary_stats {
 	/* time of seq `history_since`, or a later time; 0: the history is complete */
 	uint64_t history_since_ms;
 	uint64_t history_early_drops; /* how often history younger than `history_ms` was dropped */
+	bool is_history_short;	      /* after such a drop, it still reaches less far back */
 	uint64_t queue_bytes;
 	uint64_t disk_free_bytes;
 	uint64_t disk_reserve_bytes; /* how much free space writes must leave */

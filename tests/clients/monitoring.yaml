@@ -50,6 +50,11 @@ tests:
       - {series: 'aryavarth_disk_free_bytes{instance="well"}', values: '1000000-100x360'}
       - series: 'aryavarth_disk_free_bytes{instance="importing"}'
         values: '600000000000-2500000000x120 300000000000x240'
+      - {series: 'aryavarth_disk_free_bytes{instance="archiving"}', values: '1000000-1000x360'}
+      - {series: 'aryavarth_history_bytes{instance="archiving"}', values: '0+1000x360'}
+      - {series: 'aryavarth_history_bytes{instance="filling"}', values: '0x360'}
+      - {series: 'aryavarth_history_bytes{instance="well"}', values: '0x360'}
+      - {series: 'aryavarth_history_bytes{instance="importing"}', values: '0x360'}
     promql_expr_test:
       - expr: count by (alertname, instance) (max_over_time(ALERTS{alertstate="firing"}[6h]))
         eval_time: 6h

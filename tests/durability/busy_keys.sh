@@ -20,11 +20,10 @@ uploads=(-T large "$server_url/keys/busy/document")
 for _ in {1..10}; do
 	uploads+=(-T small "$server_url/keys/busy/document")
 done
-# Each round writes a quarter of the volume. Its compaction keeps the writes from running ahead.
+# Each round writes a quarter of the volume.
 for round in {1..40}; do
 	check "round $round is stored" command curl -qfsS --fail-early "${uploads[@]}"
 	expect 0 set --server "$server_url" quiet "$round"
-	expect 0 compact --server "$server_url"
 done
 stop_server TERM
 

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: on a real disk of 64 MB, earlier values take at most half of the space that is free. If
-# another program fills the disk, they go first, and writes go on by themselves. Deletes are taken
-# all the time.
+# Promise: on a real disk of 64 MB, earlier values stay until writes need their space, and then the
+# oldest go first. An upload that cannot fit costs none. The log, /stats and `compact` say what the
+# history has.
 # Skipped (77) where nothing can be mounted.
 # Tier: tsan
 set -u
@@ -51,31 +51,32 @@ for n in 1 2 3 4; do
 	done
 	check "compaction $n" compact
 done
-check "earlier values are kept: $(history_bytes) bytes" [ "$(history_bytes)" -gt 8000000 ]
-check "in half of what is free: $(free_bytes) bytes" \
-	[ "$(history_bytes)" -le $(($(free_bytes) / 2)) ]
+kept=$(history_bytes)
+check "earlier values take more than is free: $kept bytes" [ "$kept" -gt "$(free_bytes)" ]
+expect 0 compact --server "$server_url"
+check "compact names them" grep -qx "history_bytes $kept" out
+truncate -s 45M film
+check "an upload that base64 makes too large" ask 507 -T film "$server_url/keys/film"
+check "leaves the server ready" ask 200 "$server_url/readyz"
+check "the statistics" ask 200 "$server_url/stats?history"
+check "have none of its parts" grep -q '"log_bytes":[0-9]\{6\},' body
+check "and all history" grep -q '"history_since":null,"history_dropped_early":false' body
 for n in {1..10}; do
 	check "PUT other$n" put "other$n" 201
 done
 
 fill_disk "$disk/foreign"
-check "a write is refused, or has the space of earlier values" put new 507 201
-check "a delete is taken" wait_for remove other1
-is_empty() {
-	[ "$(history_bytes)" -eq 0 ]
-}
-check "they are gone" wait_for is_empty
-check "with a warning" wait_for grep -q 'history_dropped_early reason=free_space' serve
+check "a write has the space of earlier values" put new 201
+check "a delete is taken" remove other1
+check "some of them have gone" [ "$(history_bytes)" -lt "$kept" ]
+check "the newest have stayed" [ "$(history_bytes)" -gt $((kept / 4)) ]
+check "with a warning" wait_for grep -q \
+	'history_dropped_early reason=free_space .* reaches_back_seconds=.*--history-except' serve
 check "writes go on" wait_for put new 201 204
 check "a delete is taken then, too" remove other2
-check "the server knows since when it knows everything" \
-	[ "$(curl -s "$server_url/stats" | count '"history_since":"20')" -eq 1 ]
+check "the statistics" ask 200 "$server_url/stats?history"
+check "say so" grep -q '"history_since":"20[^"]*","history_dropped_early":true' body
 rm "$disk/foreign"
-for again in {1..5}; do
-	check "PUT key $again" put key 204
-done
-check "a compaction" wait_for compact
-check "earlier values are kept again" [ "$(history_bytes)" -gt 1000000 ]
 stop_server TERM
 expect 0 verify --dir "$disk/data"
 

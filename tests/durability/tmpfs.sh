@@ -83,7 +83,7 @@ no_leftovers() {
 }
 
 begin() {
-	serve --dir "$disk/data" --compact-stale-bytes 0 --preallocate-bytes 0
+	serve --dir "$disk/data" --compact-stale-bytes 0 --history 0 --preallocate-bytes 0
 }
 
 begin

@@ -119,6 +119,7 @@ enum ary_step ary_admin_stats(struct ary_api *api, struct ary_call *call)
 	struct ary_issuers *issuers = ary_describe_ref_issuers(api);
 	struct ary_report_server server = {
 		.flight_bytes = ary_budget_used(ary_api_flight_bytes(api)),
+		.has_history = ary_query_is_set(call, "history"),
 		.has_traffic = ary_query_is_set(call, "traffic"),
 		.has_issuers = issuers != NULL,
 	};

@@ -100,6 +100,8 @@ void ary_report_write_stats(struct ary_response *response, const char *version,
 	ary_json_set(&root, "durability", json_string(ary_durability_name(stats->durability)));
 	add_fields(&root, stats_fields, stats);
 	add_history_since(&root, stats);
+	if (server != NULL && server->has_history)
+		ary_json_set(&root, "history_dropped_early", json_boolean(stats->is_history_short));
 	add_seconds(&root, "recovery_seconds", stats->recovery_ms);
 	if (server != NULL)
 		ary_json_number(&root, "flight_bytes", server->flight_bytes);

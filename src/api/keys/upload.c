@@ -12,6 +12,7 @@
 #include "api/message/problem.h"
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/number.h"
 #include "store/core/upload.h"
 
 struct chunks {
@@ -65,6 +66,14 @@ static void part_done(struct ary_write *write)
 		call->wake(call);
 }
 
+/* Returns how much of the value follows the current chunk, by Content-Length. 0: unknown. */
+static uint64_t count_unread(const struct ary_call *call)
+{
+	uint64_t read_bytes = chunks_of(call)->stored_bytes + call->body.size;
+
+	return call->request.has_length ? ary_less_u64(call->request.length, read_bytes) : 0;
+}
+
 /* Splits the chunk into Part writes, which get the store's default durability. Only the final write
  * has the durability that the client asks for. That is enough, because syncing it also syncs
  * everything before it in the log. */
@@ -72,12 +81,14 @@ static enum ary_step make_parts(struct ary_call *call)
 {
 	struct chunks *chunks = call->work;
 	struct ary_bytes rest = ary_buf_view(&call->body);
+	uint64_t unread_bytes = count_unread(call);
 
 	while (rest.size > 0) {
 		struct ary_write *part = &chunks->parts[chunks->part_count++];
 
 		ARY_CHECK(chunks->part_count <= ARY_CHUNK_PARTS);
 		*part = ary_upload_next(chunks->upload, &rest);
+		part->following_bytes += unread_bytes;
 		part->done = part_done;
 		part->context = call;
 	}

@@ -239,10 +239,12 @@ static bool ask_node(const struct ary_shard_client *shard, const char *url, stru
 /* Lowers SPACE to that of the node with STATS. */
 static void limit_space(struct ary_disk_space *space, const struct ary_stats *stats)
 {
-	uint64_t reserved = ary_min_u64(stats->disk_reserve_bytes, stats->disk_free_bytes);
+	/* History yields to writes. */
+	uint64_t usable_bytes = ary_less_u64(stats->disk_free_bytes + stats->history_bytes,
+					     stats->disk_reserve_bytes);
 
 	space->free_bytes = ary_min_u64(space->free_bytes, stats->disk_free_bytes);
-	space->usable_bytes = ary_min_u64(space->usable_bytes, stats->disk_free_bytes - reserved);
+	space->usable_bytes = ary_min_u64(space->usable_bytes, usable_bytes);
 }
 
 bool ary_sizes_free_disk(struct ary_shard_client *shard, const struct ary_address_set *addresses,

@@ -150,10 +150,12 @@ void ary_archive_stats(struct ary_store *store, struct ary_stats *out)
 {
 	const struct ary_archive_table *table = store->archive;
 	ary_archive_table_lock(store);
-	for (size_t i = 0; i < table->count; i++)
-		out->history_bytes += table->entries[i].bytes;
+	out->history_bytes = atomic_load(&store->archived_bytes);
 	out->history_early_drops = atomic_load(&table->early_drops);
 	out->history_since = table->since;
 	out->history_since_ms = table->since_ms;
+	out->is_history_short = out->history_early_drops > 0 &&
+				table->since_ms + store->options.history_ms >
+					ary_wall_ms(store->options.env);
 	ary_mutex_unlock(&store->archive->lock);
 }

@@ -6,7 +6,7 @@
  * Invariants:
  * - The archive and the segments together have every change after the seq `since`, the history
  *   horizon. So they have the state at that seq and at each later one. The exceptions are the
- *   values of keys that have migrated to another shard (store/compaction/migrated.h), and the
+ *   values of keys that have migrated to another shard (store/compaction/omitted.h), and the
  *   prefixes that have a later horizon (horizons.h).
  * - Lines move only from the segments to the archive. After a crash some lines are in both. See
  *   store/archive/table.h.

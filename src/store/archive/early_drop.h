@@ -18,9 +18,9 @@ enum ary_early_drop_reason {
 	ARY_EARLY_DROP_DAMAGED,
 };
 
-/* Logs a warning that the history up to SEQ was dropped before its retention time was over, and
+/* Logs a warning that the history up to LAST was dropped before its retention time was over, and
  * counts the drop. */
-void ary_archive_report_early_drop(struct ary_store *store, uint64_t seq,
+void ary_archive_report_early_drop(struct ary_store *store, struct ary_archive_ref last,
 				   enum ary_early_drop_reason reason);
 
 /* Call this when the history up to the seq of LAST is dropped before its retention time is over.

@@ -7,9 +7,7 @@
 #include "base/number.h"
 #include "log/filename.h"
 #include "store/archive/table_private.h"
-
-/* The archive may take at most 1/FREE_DIVISOR of the free disk space. */
-enum { FREE_DIVISOR = 2 };
+#include "store/space/headroom.h"
 
 /* The default size limit of the archive is the peak size of the segments plus a margin. The margin
  * is the size of the file system divided by this. */
@@ -22,6 +20,8 @@ struct sweep {
 	/* the files that this store's archive table lists are kept; if NULL, all archive files are
 	 * removed */
 	struct ary_store *store;
+	/* If not 0, only the files up to this seq are removed, so a merge may run meanwhile. */
+	uint64_t seq_max;
 	enum ary_status status; /* the last failure, or OK */
 	struct ary_error *err;
 };
@@ -41,6 +41,8 @@ static bool sweep_file(void *context, const char *name)
 	uint64_t seq;
 	uint32_t id;
 	bool is_ours = ary_filename_parse_archive(name, &seq, &id);
+	if (sweep->seq_max > 0 && (!is_ours || seq > sweep->seq_max))
+		return true;
 	if (is_ours && sweep->store != NULL && is_listed(sweep->store, seq, id))
 		return true;
 	if (!is_ours && strcmp(name, ARY_FILENAME_ARCHIVE_TEMPORARY) != 0)
@@ -80,6 +82,7 @@ static enum ary_status remove_unlisted(struct ary_store *store, struct ary_error
 	ary_archive_table_lock(store);
 	bool is_due = store->archive->has_leftovers;
 	store->archive->has_leftovers = false;
+	store->archive->was_swept = true;
 	ary_mutex_unlock(&store->archive->lock);
 	if (!is_due)
 		return ARY_OK;
@@ -89,14 +92,14 @@ static enum ary_status remove_unlisted(struct ary_store *store, struct ary_error
 	return status == ARY_NOT_FOUND ? ARY_OK : status;
 }
 
-/* ---- Choosing the files to remove ---- */
+static void remove_leftovers(struct ary_store *store)
+{
+	struct ary_error err;
+	if (remove_unlisted(store, &err) != ARY_OK)
+		ary_diag_failure(ARY_DIAG_WARN, "leftover_kept", &err);
+}
 
-/* The space limits of the archive. */
-struct room {
-	uint64_t bytes_max; /* size limit of the archive */
-	uint64_t free_bytes;
-	uint64_t reserve_bytes; /* part of `free_bytes` that must stay free */
-};
+/* ---- Choosing the files to remove ---- */
 
 /* Returns the size limit of the archive if `history_bytes_max` is not set: the peak size of the
  * segments, plus a margin. Their current size could be too small, because all values may just have
@@ -113,40 +116,15 @@ static uint64_t default_bytes_max(struct ary_store *store, uint64_t total_bytes)
 	return bytes + ary_max_u64(total_bytes / MARGIN_DIVISOR, store->options.history_bytes_min);
 }
 
-static struct room find_room(struct ary_store *store)
+static uint64_t find_bytes_max(struct ary_store *store)
 {
-	struct room room = {
-		.bytes_max = store->options.history_bytes_max,
-		.free_bytes = UINT64_MAX,
-		.reserve_bytes = store->options.disk_reserve_bytes,
-	};
-	uint64_t total_bytes = 0;
-	/* If the free space is unknown, assume enough. A merge notices a full disk when it
-	 * writes. */
-	if (ary_dir_space_exact(store->dir, &room.free_bytes, &total_bytes, NULL) != ARY_OK)
-		room.free_bytes = UINT64_MAX;
-	if (room.bytes_max == 0)
-		room.bytes_max = default_bytes_max(store, total_bytes);
-	if (atomic_load(&store->disk_full) || store->options.history_ms == 0)
-		room.bytes_max = 0;
-	return room;
-}
-
-/* Whether an archive of BYTES is within the limits in ROOM, and the disk also has room for
- * PENDING_BYTES that are about to be written. */
-static bool has_room(const struct room *room, uint64_t bytes, uint64_t pending_bytes)
-{
-	uint64_t usable = room->free_bytes - ary_min_u64(room->free_bytes, room->reserve_bytes);
-	return bytes <= ary_min_u64(room->bytes_max, room->free_bytes / FREE_DIVISOR) &&
-	       (pending_bytes == 0 || pending_bytes <= usable);
-}
-
-/* Returns why an archive of size BYTES does not fit into ROOM: because of the size limit, or else
- * because of the free disk space. */
-static enum ary_early_drop_reason find_reason(const struct room *room, uint64_t bytes)
-{
-	return room->bytes_max > 0 && bytes > room->bytes_max ? ARY_EARLY_DROP_SIZE_LIMIT
-							      : ARY_EARLY_DROP_FREE_SPACE;
+	uint64_t free_bytes;
+	uint64_t total_bytes;
+	if (store->options.history_bytes_max > 0)
+		return store->options.history_bytes_max;
+	if (ary_dir_space(store->dir, &free_bytes, &total_bytes, NULL) != ARY_OK)
+		total_bytes = 0;
+	return default_bytes_max(store, total_bytes);
 }
 
 /* Whether the file ENTRY is older than the retention time `history_ms`. */
@@ -156,49 +134,81 @@ static bool is_expired(const struct ary_store *store, const struct ary_archive_e
 	return now_ms - ary_min_u64(now_ms, entry->created_ms) >= store->options.history_ms;
 }
 
-bool ary_archive_trim_for_merge(struct ary_store *store, uint64_t archive_bytes,
-				uint64_t segment_bytes, enum ary_early_drop_reason *reason_out)
+/* Raises the history horizon past the expired files. */
+static void expire(struct ary_store *store)
 {
 	const struct ary_archive_table *table = store->archive;
-	struct room room = find_room(store);
 	struct ary_archive_ref last = {.seq = 0};
-	struct ary_error err;
-	uint64_t bytes = archive_bytes;
-	size_t gone = 0;
-	bool is_early = false;
-	*reason_out = ARY_EARLY_DROP_FREE_SPACE;
 	ary_archive_table_lock(store);
-	for (size_t i = 0; i < table->count; i++)
-		bytes += table->entries[i].bytes;
-	for (; gone < table->count; gone++) {
-		const struct ary_archive_entry *entry = &table->entries[gone];
-		bool is_due = is_expired(store, entry);
-		if (has_room(&room, bytes, archive_bytes + segment_bytes) && !is_due)
-			break;
-		is_early = is_early || !is_due;
-		*reason_out = find_reason(&room, bytes);
-		bytes -= entry->bytes;
-		room.free_bytes += ary_min_u64(entry->bytes, UINT64_MAX - room.free_bytes);
-	}
-	bool fits = has_room(&room, bytes, archive_bytes + segment_bytes);
-	if (fits && gone > 0)
-		last = table->entries[gone - 1].ref;
+	for (size_t i = 0; i < table->count && is_expired(store, &table->entries[i]); i++)
+		last = table->entries[i].ref;
 	ary_mutex_unlock(&store->archive->lock);
-	if (!fits)
-		*reason_out = find_reason(&room, bytes);
-	if (is_early)
-		ary_archive_early_drop(store, last, *reason_out);
-	else
-		ary_archive_table_raise_since(store, last.seq, last.time_ms);
-	if (remove_unlisted(store, &err) != ARY_OK)
+	ary_archive_table_raise_since(store, last.seq, last.time_ms);
+}
+
+/* Raises the history horizon past the oldest files that have BYTES together. Returns the seq of the
+ * last one. If the whole archive is smaller, changes nothing and returns 0. */
+static uint64_t drop_oldest(struct ary_store *store, uint64_t bytes,
+			    enum ary_early_drop_reason reason)
+{
+	const struct ary_archive_table *table = store->archive;
+	struct ary_archive_ref last = {.seq = 0};
+	ary_archive_table_lock(store);
+	for (size_t i = 0; i < table->count && bytes > 0; i++) {
+		last = table->entries[i].ref;
+		bytes = ary_less_u64(bytes, table->entries[i].bytes);
+	}
+	ary_mutex_unlock(&store->archive->lock);
+	if (bytes > 0)
+		return 0;
+	ary_archive_early_drop(store, last, reason);
+	return last.seq;
+}
+
+uint64_t ary_archive_count_bytes(struct ary_store *store)
+{
+	ary_mutex_lock(&store->archive->removal_lock);
+	ary_archive_table_lock(store);
+	uint64_t bytes = atomic_load(&store->archived_bytes);
+	bool was_swept = store->archive->was_swept;
+	ary_mutex_unlock(&store->archive->lock);
+	/* No merge is writing a file yet, because each compaction begins with a sweep. */
+	if (!was_swept && !atomic_load(&store->read_only))
+		remove_leftovers(store);
+	ary_mutex_unlock(&store->archive->removal_lock);
+	return bytes;
+}
+
+bool ary_archive_yield(struct ary_store *store, uint64_t bytes)
+{
+	struct ary_error err;
+	struct sweep sweep = {.err = &err};
+	ary_mutex_lock(&store->archive->removal_lock);
+	sweep.seq_max = drop_oldest(store, bytes, ARY_EARLY_DROP_FREE_SPACE);
+	if (sweep.seq_max > 0 &&
+	    (ary_archive_dir(store, false, &sweep.dir, &err) != ARY_OK ||
+	     ary_dir_list(sweep.dir, sweep_file, &sweep, &err) != ARY_OK || sweep.status != ARY_OK))
 		ary_diag_failure(ARY_DIAG_WARN, "leftover_kept", &err);
-	return fits;
+	ary_mutex_unlock(&store->archive->removal_lock);
+	return sweep.seq_max > 0;
+}
+
+bool ary_archive_trim_for_merge(struct ary_store *store, uint64_t archive_bytes)
+{
+	uint64_t bytes_max = find_bytes_max(store);
+	ary_mutex_lock(&store->archive->removal_lock);
+	expire(store);
+	uint64_t bytes = atomic_load(&store->archived_bytes) + archive_bytes;
+	(void)drop_oldest(store, ary_less_u64(bytes, bytes_max), ARY_EARLY_DROP_SIZE_LIMIT);
+	remove_leftovers(store);
+	ary_mutex_unlock(&store->archive->removal_lock);
+	(void)ary_archive_yield(store, ary_headroom_take_debt(store));
+	return archive_bytes <= bytes_max;
 }
 
 void ary_archive_trim(struct ary_store *store)
 {
-	enum ary_early_drop_reason reason;
-	(void)ary_archive_trim_for_merge(store, 0, 0, &reason);
+	(void)ary_archive_trim_for_merge(store, 0);
 }
 
 enum ary_status ary_archive_clear(struct ary_store *store, struct ary_error *err)
@@ -208,8 +218,10 @@ enum ary_status ary_archive_clear(struct ary_store *store, struct ary_error *err
 	ary_archive_table_lock(store);
 	table->has_leftovers = true;
 	ary_mutex_unlock(&store->archive->lock);
+	ary_mutex_lock(&store->archive->removal_lock);
 	ary_archive_table_raise_since(store, last.seq, last.time_ms);
 	enum ary_status status = remove_unlisted(store, err);
+	ary_mutex_unlock(&store->archive->removal_lock);
 	/* Sync the directory, or a power failure could bring the removed files back. */
 	if (status == ARY_OK && table->dir != NULL)
 		status = ary_store_sync_dir(store, table->dir, err);

@@ -49,6 +49,7 @@ static void add_locked(struct ary_store *store, const struct ary_archive_entry *
 		free(entries);
 	}
 	table->entries[table->count++] = *entry;
+	atomic_fetch_add(&store->archived_bytes, entry->bytes);
 }
 
 /* Raises the history horizon `since` to SEQ, whose record has TIME_MS. Removes the archive files
@@ -65,7 +66,7 @@ static void raise_since_locked(struct ary_store *store, uint64_t seq, uint64_t t
 	/* Drop the entries up to the horizon, even if the horizon did not rise. Two merges without
 	 * a write in between have the same seq, so a new entry may lie exactly at the horizon. */
 	while (gone < table->count && table->entries[gone].ref.seq <= table->since)
-		gone++;
+		atomic_fetch_sub(&store->archived_bytes, table->entries[gone++].bytes);
 	if (gone == 0)
 		return;
 	table->has_leftovers = true;
@@ -207,7 +208,7 @@ static void load_locked(struct ary_store *store) ARY_REQUIRES(&store->archive->l
 		/* A missing file is not reported: an earlier process may have removed it when it
 		 * expired. */
 		if (status != ARY_OK && status != ARY_NOT_FOUND)
-			ary_archive_report_early_drop(store, entry.ref.seq, ARY_EARLY_DROP_DAMAGED);
+			ary_archive_report_early_drop(store, entry.ref, ARY_EARLY_DROP_DAMAGED);
 		if (status != ARY_OK) {
 			missing = entry.ref;
 			break;
@@ -248,6 +249,7 @@ bool ary_archive_was_merged(const struct ary_store *store)
 struct ary_archive_table *ary_archive_table_create(void)
 {
 	struct ary_archive_table *table = ARY_NEW(struct ary_archive_table);
+	ary_mutex_init(&table->removal_lock);
 	ary_mutex_init(&table->lock);
 	return table;
 }
@@ -256,6 +258,7 @@ void ary_archive_table_destroy(struct ary_archive_table *table)
 {
 	ary_dir_close(table->dir);
 	free(table->entries);
+	ary_mutex_release(&table->removal_lock);
 	ary_mutex_release(&table->lock);
 	free(table);
 }

@@ -21,10 +21,14 @@ struct ary_archive_table {
 	/* The following fields change while the store runs. */
 	/* how often history was dropped before its retention time was over */
 	_Atomic uint64_t early_drops;
+	/* Held from raising the horizon until the files are removed, because meanwhile their bytes
+	 * count neither as history nor as free. Taken before `lock`. */
+	struct ary_mutex removal_lock;
 	struct ary_mutex lock; /* guards all fields below */
 	bool is_loaded;
-	bool has_leftovers;		   /* the folder may have files that are not in `entries` */
-	struct ary_dir *dir;		   /* NULL: the folder is missing, or not opened yet */
+	bool was_swept;	     /* the files that an earlier process has left over are removed */
+	bool has_leftovers;  /* the folder may have files that are not in `entries` */
+	struct ary_dir *dir; /* NULL: the folder is missing, or not opened yet */
 	struct ary_archive_entry *entries; /* oldest first; owned */
 	size_t count;
 	size_t capacity;

@@ -27,13 +27,23 @@ static void drop_file(struct ary_archive_writer *writer)
 		ary_diag_failure(ARY_DIAG_WARN, "leftover_kept", &err);
 }
 
-/* Handles the failure STATUS, whose cause is in ERR. NO_MEMORY and BUSY are transient, and are
- * returned so that the merge fails. After any other failure this returns OK, and the merge
- * continues without archiving. */
+/* Whether the free space explains a NO_SPACE. It does not show an exhausted disk quota. */
+static bool is_visibly_full(const struct ary_store *store)
+{
+	uint64_t free_bytes;
+	uint64_t total_bytes;
+	return ary_dir_space_exact(store->dir, &free_bytes, &total_bytes, NULL) == ARY_OK &&
+	       free_bytes < BUFFER_BYTES;
+}
+
+/* Handles the failure STATUS, whose cause is in ERR. A transient failure is returned, so that the
+ * merge fails: NO_MEMORY, BUSY, or NO_SPACE because another program has taken the merge's room.
+ * After any other failure this returns OK, and the merge continues without archiving. */
 static enum ary_status abandon_file(struct ary_archive_writer *writer, enum ary_status status,
 				    const struct ary_error *err)
 {
-	if (status == ARY_NO_MEMORY || status == ARY_BUSY)
+	if (status == ARY_NO_MEMORY || status == ARY_BUSY ||
+	    (status == ARY_NO_SPACE && is_visibly_full(writer->store)))
 		return status;
 	ary_diag_failure(ARY_DIAG_WARN, "history_not_kept", err);
 	drop_file(writer);
@@ -44,7 +54,7 @@ static enum ary_status abandon_file(struct ary_archive_writer *writer, enum ary_
 						: ARY_EARLY_DROP_WRITE_FAILED;
 	if (status != ARY_NO_SPACE)
 		return ARY_OK;
-	/* The disk is full, so remove the whole archive: the merge needs the space, and the gap
+	/* A quota is used up, so remove the whole archive: the merge needs the space, and the gap
 	 * that this failure leaves in the history makes the older files useless. */
 	ary_archive_early_drop(writer->store, ary_archive_table_newest(writer->store),
 			       writer->reason);
@@ -95,12 +105,16 @@ void ary_archive_writer_begin(struct ary_archive_writer *writer, struct ary_stor
 		.store = store,
 		.pacer = pacer,
 		.is_wanted = is_wanted,
-		.reason = ARY_EARLY_DROP_FREE_SPACE,
+		.reason = ARY_EARLY_DROP_SIZE_LIMIT,
 		.entry.log_bytes = ary_segment_table_sum(&store->segments).bytes};
-	if (!writer->is_wanted || atomic_load(&store->disk_full))
-		return;
-	writer->is_archiving = ary_archive_trim_for_merge(store, estimate.dropped_bytes,
-							  estimate.kept_bytes, &writer->reason);
+	writer->is_archiving = is_wanted &&
+			       ary_archive_trim_for_merge(store, estimate.dropped_bytes);
+}
+
+void ary_archive_writer_stop(struct ary_archive_writer *writer)
+{
+	writer->is_archiving = false;
+	writer->reason = ARY_EARLY_DROP_FREE_SPACE;
 }
 
 enum ary_status ary_archive_writer_add(struct ary_archive_writer *writer,

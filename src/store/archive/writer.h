@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Writes the archive file of one merge. That file gets the lines that the merge drops.
  *
- * Archiving is best effort. If a write fails or there is no room, the merge continues without
+ * Archiving is best effort. If a write fails or the room is needed, the merge continues without
  * archiving, because without compaction the disk would fill up. The history horizon then rises to
  * the last seq that the merge has taken into account. The store reports this loss of history as an
  * early drop (early_drop.h).
@@ -48,13 +48,16 @@ struct ary_archive_writer {
 };
 
 /* Initialises WRITER for one merge. IS_WANTED says whether to archive the lines that the merge
- * drops. If so, removes old archive files to make room for the bytes in ESTIMATE. PACER limits the
+ * drops. If so, removes old archive files until ESTIMATE fits the size limit. PACER limits the
  * write rate. The caller must always release WRITER. */
 void ary_archive_writer_begin(struct ary_archive_writer *writer, struct ary_store *store,
 			      struct ary_pacer *pacer, bool is_wanted,
 			      struct ary_archive_estimate estimate);
 
-/* Archives LINE, a record that the merge drops. If this fails with NO_MEMORY or BUSY, the caller
+/* Makes WRITER, which has no line yet, archive nothing, for lack of disk space. */
+void ary_archive_writer_stop(struct ary_archive_writer *writer);
+
+/* Archives LINE, a record that the merge drops. After NO_MEMORY, BUSY or NO_SPACE, the caller
  * must fail the merge, which can be retried later. */
 ARY_MUST_CHECK enum ary_status ary_archive_writer_add(struct ary_archive_writer *writer,
 						      const struct ary_scan_line *line,

@@ -21,11 +21,6 @@ static const uint64_t SLACK_BYTES = UINT64_C(8) << 20;
 /* A merge of several segments may write this fraction of the cache's size. */
 enum { MERGE_DIVISOR = 4 };
 
-static uint64_t less(uint64_t bytes, uint64_t taken_bytes)
-{
-	return bytes - ary_min_u64(bytes, taken_bytes);
-}
-
 /* Returns how large the log may be in a cache of SIZE_BYTES. */
 static uint64_t log_bytes_max_locked(struct ary_store *store, uint64_t size_bytes)
 	ARY_REQUIRES(&store->cache->lock)
@@ -38,7 +33,7 @@ static uint64_t log_bytes_max_locked(struct ary_store *store, uint64_t size_byte
 					      size_bytes / ARY_CACHE_SNAPSHOT_DIVISOR);
 	uint64_t all_bytes = ary_min_u64(size_bytes + size_bytes / 2 + SLACK_BYTES,
 					 store->cache->capacity_bytes);
-	return less(all_bytes, merge_bytes + 2 * snapshot_bytes);
+	return ary_less_u64(all_bytes, merge_bytes + 2 * snapshot_bytes);
 }
 
 /* Whether the commit queue and the log have room for WRITE. The size of its record is not known
@@ -129,12 +124,12 @@ void ary_cache_measure_locked(struct ary_store *store)
 	uint64_t size_bytes =
 		ary_min_u64(store->options.cache_bytes, cache->capacity_bytes / 3 * 2);
 	/* Evicting a short value appends a tombstone of about its size. */
-	uint64_t tombstone_bytes = less(sum.live_bytes, size_bytes);
+	uint64_t tombstone_bytes = ary_less_u64(sum.live_bytes, size_bytes);
 	cache->usage = (struct ary_cache_usage){
 		.size_bytes = size_bytes,
 		.live_bytes = sum.live_bytes,
-		.room_bytes = less(log_bytes_max_locked(store, size_bytes),
-				   sum.bytes + sum.replaced_bytes + tombstone_bytes),
+		.room_bytes = ary_less_u64(log_bytes_max_locked(store, size_bytes),
+					   sum.bytes + sum.replaced_bytes + tombstone_bytes),
 	};
 	ary_compactor_constrain(store, size_bytes / MERGE_DIVISOR, cache->usage.room_bytes == 0);
 	admit_waiting_locked(store);

@@ -9,7 +9,7 @@
  * Invariants:
  * - An eviction is an ordinary removal, conditional on the seq that the hand saw.
  * - Writes never take the directory, without its history, beyond 1.5 times the size plus 64 MiB.
- * - A waiting write gets NO_SPACE only if nothing could be freed for `cache_stall_ms`.
+ * - A waiting write gets NO_SPACE only if nothing could be freed for `stall_ms`.
  *
  * All functions do nothing in a store that is no cache.
  * Threads: any for ary_cache_note_read and ary_cache_stats. The thread that opens or closes the

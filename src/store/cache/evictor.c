@@ -151,7 +151,7 @@ static bool evict(struct evictor *evictor, uint64_t bytes)
 /* ---- Making room for waiting writes ---- */
 
 /* Handles an attempt that has freed nothing. Downloads and moves may end soon, so writes that store
- * a value wait for `cache_stall_ms` first. FAILURE is the error of the compaction, or NULL. */
+ * a value wait for `stall_ms` first. FAILURE is the error of the compaction, or NULL. */
 static void stall(struct evictor *evictor, const struct ary_error *failure)
 {
 	struct ary_store *store = evictor->store;
@@ -160,7 +160,7 @@ static void stall(struct evictor *evictor, const struct ary_error *failure)
 	if (evictor->stalled_ms == 0)
 		evictor->stalled_ms = now;
 	evictor->run_due_ms = now + (failure != NULL ? FAILURE_MS : RETRY_MS);
-	if (now - evictor->stalled_ms < store->options.cache_stall_ms) {
+	if (now - evictor->stalled_ms < store->options.stall_ms) {
 		ary_cache_flush(store, NULL);
 		return;
 	}

@@ -10,15 +10,12 @@
 #include "store/core/expiry.h"
 #include "store/core/hooks.h"
 #include "store/core/visibility.h"
+#include "store/space/headroom.h"
+#include "store/space/space.h"
 
 /* ---- Segment rotation ----
  * The next segment's file is created, and the directory synced, before the active segment is
  * sealed. So if the next segment cannot be created, writing continues in the active one. */
-
-/* A segment may grow to at most a quarter of the free disk space, so that a compaction has room to
- * copy it even when the disk fills up. But a segment may always reach SEGMENT_BYTES_MIN. */
-enum { SEGMENT_SPACE_DIVISOR = 4 };
-static const uint64_t SEGMENT_BYTES_MIN = 1 << 20;
 
 /* Returns the slot (the ID in the segment table) for the next segment. If the segment cannot be
  * created, its slot is kept for the next attempt. Otherwise a full disk would use up a slot for
@@ -86,13 +83,7 @@ static enum ary_status put_seal(struct ary_store *store, struct ary_append *appe
 /* Whether a segment of BYTES bytes has reached the size for rotation. */
 static bool is_full(const struct ary_store *store, uint64_t bytes)
 {
-	const struct ary_committer *committer = &store->committer;
-	uint64_t bytes_max = store->options.rotate_bytes;
-	if (committer->space_checked_ns != 0)
-		bytes_max = ary_min_u64(bytes_max, ary_max_u64(committer->space_free_bytes /
-								       SEGMENT_SPACE_DIVISOR,
-							       SEGMENT_BYTES_MIN));
-	return bytes >= bytes_max;
+	return bytes >= ary_min_u64(store->options.rotate_bytes, ary_space_segment_bytes(store));
 }
 
 void ary_append_rotate(struct ary_store *store)
@@ -343,7 +334,7 @@ void ary_append_account(struct ary_store *store, const struct ary_append *append
 	ary_clock_note_record(store, append->latest_ms);
 	ary_clock_note_last(store, append->time_ms);
 	atomic_store(&store->counters.seq, committer->seq);
-	committer->space_free_bytes -= ary_min_u64(size, committer->space_free_bytes);
+	ary_headroom_note_values(store, append->data_bytes - append->tombstone_bytes);
 	committer->mark_due = false;
 	committer->wrote = true;
 }
@@ -423,7 +414,7 @@ static uint64_t bytes_to_preallocate(const struct ary_store *store)
 	const struct ary_store_options *options = &store->options;
 	uint64_t bytes = ary_segment_bytes(committer->active->segment);
 	if (committer->lines.size > PREALLOCATE_GROUP_BYTES_MAX || bytes >= options->rotate_bytes ||
-	    ary_append_usable_bytes(store) / PREALLOCATE_SPACE_DIVISOR < options->preallocate_bytes)
+	    ary_space_usable_bytes(store) / PREALLOCATE_SPACE_DIVISOR < options->preallocate_bytes)
 		return 0;
 	return ary_min_u64(options->rotate_bytes - bytes, options->preallocate_bytes);
 }
@@ -457,6 +448,7 @@ enum ary_status ary_append_write(struct ary_store *store, const struct ary_appen
 			ary_store_set_read_only(store, err);
 		return status;
 	}
+	ary_space_note_appended(store, committer->lines.size);
 	set_file_end(store, append);
 	committer->times.written_ns = ary_monotonic_ns(store->options.env);
 	return ARY_OK;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Appends a group of records to the active segment: one write, and one fsync if the durability mode
- * asks for it. Also rotates segments, and watches the free disk space.
+ * asks for it. Also rotates segments.
  *
  * Rotation: when the active segment is full, the next one is created, and the directory is synced.
  * The group that filled the segment ends with a Seal record, and is synced. Only then does the next
@@ -146,33 +146,5 @@ ARY_MUST_CHECK enum ary_status ary_append_seal(struct ary_store *store, struct a
  * out if nothing was appended since the open, or if the disk is full. ERR must not be NULL. */
 ARY_MUST_CHECK enum ary_status ary_append_close(struct ary_store *store, bool *marked_out,
 						struct ary_error *err);
-
-/* ---- Free space ----
- * Writes leave `disk_reserve_bytes` free, so that deletes, the steps of a migration and compaction
- * still work on a full disk. */
-
-/* After a write was refused for lack of space, the free space is checked again after this long. */
-enum { ARY_SPACE_PROBE_MS = 1000 };
-
-/* Refreshes the cached free disk space, unless it is still fresh at NOW_NS. */
-void ary_append_refresh_space(struct ary_store *store, uint64_t now_ns);
-
-/* Returns how many bytes writes may still use: the cached free disk space minus the option
- * `disk_reserve_bytes`, which is kept free for deletes. */
-uint64_t ary_append_usable_bytes(const struct ary_store *store);
-
-/* Checks that the group may grow by MORE bytes without using the disk reserve. Otherwise marks the
- * disk as full, and fails with NO_SPACE. */
-ARY_MUST_CHECK enum ary_status ary_append_check_space(struct ary_store *store, uint64_t more,
-						      struct ary_error *err);
-
-/* Whether a short value could be written now. If not, marks the disk as full. */
-bool ary_append_has_room(struct ary_store *store);
-
-/* Marks the disk as full, because a write was refused for lack of space, or would be. */
-void ary_append_set_disk_full(struct ary_store *store);
-
-/* Checks whether a disk that is marked as full has space again, and clears the mark if so. */
-void ary_append_probe_space(struct ary_store *store);
 
 #endif

@@ -27,6 +27,7 @@
  * NO_MEMORY            in step 3, or in step 1 for a batch. Step 3 reserves the index memory for
  *                      step 5, so a write that is on disk always gets into the index.
  * BUSY, EXISTS         before step 3 for the whole group, if a segment file must be created.
+ * BUSY                 before step 4 for the whole group, after a long stall (store/space/room.h).
  * IO                   in step 4 for the whole group: it could not be written.
  * UNCERTAIN            in step 4 for the whole group: the fsync failed, so the records may or may
  *                      not be on disk. The next open finds out.
@@ -55,6 +56,7 @@
 #include "store/commit/watermark_file.h"
 #include "store/core/expiry.h"
 #include "store/core/visibility.h"
+#include "store/space/room.h"
 
 /* ---- Submitting a write ---- */
 
@@ -339,16 +341,18 @@ static void gather_locked(struct ary_store *store) ARY_REQUIRES(&store->queue.lo
 /* ---- The commit thread ---- */
 
 /* Returns how long the commit thread may sleep until its next deadline. UINT64_MAX if it has
- * none. */
-static uint64_t wait_ms(struct ary_store *store)
+ * none. IS_STALLED: a group waits for disk space. */
+static uint64_t wait_ms(struct ary_store *store, bool is_stalled)
 {
 	const struct ary_committer *committer = &store->committer;
 	uint64_t due_ns = committer->sync_promised ? committer->sync_due_ns : UINT64_MAX;
 	if (ary_watermark_file_pending(store))
 		due_ns = ary_min_u64(due_ns, committer->watermark.due_ns);
-	uint64_t ms = ary_expire_wait_ms(store);
+	if (is_stalled)
+		due_ns = ary_min_u64(due_ns, ary_room_retry_ns(store));
+	uint64_t ms = is_stalled ? UINT64_MAX : ary_expire_wait_ms(store);
 	if (committer->full_logged)
-		ms = ary_min_u64(ms, ARY_SPACE_PROBE_MS);
+		ms = ary_min_u64(ms, ARY_ROOM_PROBE_MS);
 	if (store->options.replicator != NULL)
 		due_ns = ary_min_u64(due_ns, committer->replicator_due_ns);
 	if (due_ns == UINT64_MAX)
@@ -357,12 +361,13 @@ static uint64_t wait_ms(struct ary_store *store)
 	return ary_min_u64(ms, now >= due_ns ? 1 : 1 + (due_ns - now) / 1000000);
 }
 
-static void wait_for_work_locked(struct ary_store *store) ARY_REQUIRES(&store->queue.lock)
+static void wait_for_work_locked(struct ary_store *store, bool is_stalled)
+	ARY_REQUIRES(&store->queue.lock)
 {
 	struct ary_queue *queue = &store->queue;
-	while (is_empty_locked(store) && queue->jobs == NULL && !queue->parts_due &&
+	while ((is_stalled || is_empty_locked(store)) && queue->jobs == NULL && !queue->parts_due &&
 	       !queue->replicator_due && !queue->stopping) {
-		uint64_t timeout_ms = wait_ms(store);
+		uint64_t timeout_ms = wait_ms(store, is_stalled);
 		if (timeout_ms == UINT64_MAX)
 			ary_cond_wait(&queue->work, &store->queue.lock);
 		else if (timeout_ms == 0 ||
@@ -402,13 +407,15 @@ static void answer(const struct ary_group_times *times, struct ary_write *writes
 }
 
 /* Commits the writes in TAKEN as one group, and reports each result to its submitter. TAKEN may be
- * empty; the group then has only Expire records. */
-static void commit_group(struct ary_store *store, const struct taken *taken)
+ * empty; the group then has only Expire records. Returns false if the writes stall for disk
+ * space. */
+static bool commit_group(struct ary_store *store, const struct taken *taken)
 {
 	struct ary_committer *committer = &store->committer;
 	committer->times =
 		(struct ary_group_times){.begun_ns = ary_monotonic_ns(store->options.env)};
-	ary_group_commit(store, taken->writes.first);
+	if (!ary_group_commit(store, taken->writes.first) && taken->writes.count > 0)
+		return false;
 	if (taken->writes.count > 0)
 		update_estimates(committer);
 	ary_mutex_lock(&store->queue.lock);
@@ -417,6 +424,14 @@ static void commit_group(struct ary_store *store, const struct taken *taken)
 	ary_mutex_unlock(&store->queue.lock);
 	answer(&committer->times, taken->writes.first);
 	store->callbacks.consider_compaction(store);
+	return true;
+}
+
+static bool is_group_due(struct ary_store *store, const struct taken *taken, bool is_stalled)
+{
+	if (is_stalled)
+		return ary_monotonic_ns(store->options.env) >= ary_room_retry_ns(store);
+	return taken->writes.count > 0 || ary_expire_wait_ms(store) == 0;
 }
 
 /* Runs the deferred fsync if its deadline has come. A read-only store does so too, because it
@@ -444,7 +459,7 @@ static void flush_expired(struct ary_store *store)
 	static const struct taken none;
 	store->committer.expire_due_ns = 1;
 	while (ary_expiry_next(store).ms[ARY_CLOCK_STORE] == 0 && ary_expire_wait_ms(store) == 0)
-		commit_group(store, &none);
+		(void)commit_group(store, &none);
 }
 
 /* ---- Driving Raft ---- */
@@ -467,12 +482,14 @@ static void run(void *context)
 	struct ary_store *store = context;
 	struct ary_queue *queue = &store->queue;
 	const struct ary_replicator *replicator = store->options.replicator;
+	struct taken taken = {.all = 0};
+	bool is_stalled = false; /* `taken` waits for disk space, and all later writes behind it */
 	bool more = true;
 	if (replicator != NULL)
 		replicator->start(replicator->context, store);
 	while (more) {
 		ary_mutex_lock(&store->queue.lock);
-		wait_for_work_locked(store);
+		wait_for_work_locked(store, is_stalled);
 		gather_locked(store);
 		struct ary_job *jobs = queue->jobs;
 		queue->jobs = NULL;
@@ -480,15 +497,16 @@ static void run(void *context)
 		bool replicator_due = queue->replicator_due;
 		queue->parts_due = false;
 		queue->replicator_due = false;
-		struct taken taken = take_locked(store);
+		if (!is_stalled)
+			taken = take_locked(store);
 		more = !queue->stopping || jobs != NULL || taken.writes.count > 0;
 		ary_mutex_unlock(&store->queue.lock);
 		if (parts_due && ary_parts_drop_due(store))
 			store->callbacks.consider_compaction(store);
 		run_jobs(store, jobs);
 		run_replicator(store, replicator_due);
-		if (taken.writes.count > 0 || ary_expire_wait_ms(store) == 0)
-			commit_group(store, &taken);
+		if (is_group_due(store, &taken, is_stalled))
+			is_stalled = !commit_group(store, &taken);
 		if (store->callbacks.log_changed != NULL)
 			store->callbacks.log_changed(store);
 		if (store->is_replicated)
@@ -496,7 +514,7 @@ static void run(void *context)
 		sync_if_due(store);
 		ary_watermark_file_write_if_due(store);
 		if (store->committer.full_logged) {
-			ary_append_probe_space(store);
+			ary_room_probe(store);
 			/* On a full disk there may be no commit to trigger a compaction. */
 			store->callbacks.consider_compaction(store);
 		}

@@ -14,6 +14,7 @@
 #include "store/core/apply.h"
 #include "store/core/hooks.h"
 #include "store/core/visibility.h"
+#include "store/space/room.h"
 
 /* ---- Invariants of a group ---- */
 
@@ -118,20 +119,25 @@ static void apply_write(struct ary_store *store, struct ary_segment_entry *activ
 	}
 }
 
-/* Applies the group's writes, whose records are in the segment ACTIVE, to the index. Returns
- * whether any write needed free space beyond the disk reserve. */
-static bool apply_writes(struct ary_store *store, struct ary_segment_entry *active)
+/* Applies the group's writes, whose records are in the segment ACTIVE, to the index. */
+static void apply_writes(struct ary_store *store, struct ary_segment_entry *active)
 {
 	const struct ary_group *group = store->committer.group;
-	bool has_value = false;
 	struct sets sets;
 	sets.count = 0;
-	for (size_t i = 0; i < group->count; i++) {
+	for (size_t i = 0; i < group->count; i++)
 		apply_write(store, active, &sets, &group->pending[i]);
-		has_value = has_value || !ary_commit_uses_reserve(store, group->pending[i].write);
-	}
 	flush(store, active, &sets);
-	return has_value;
+}
+
+/* Whether any write of the group needs free space beyond the disk reserve. */
+static bool has_values(const struct ary_store *store)
+{
+	const struct ary_group *group = store->committer.group;
+	size_t i = 0;
+	while (i < group->count && ary_commit_uses_reserve(store, group->pending[i].write))
+		i++;
+	return i < group->count;
 }
 
 /* Makes the stored group of APPEND visible to readers, and fills in the results of its writes. */
@@ -143,10 +149,10 @@ static void apply(struct ary_store *store, const struct ary_append *append)
 	ary_placements_apply(store);
 	if (append->has_batch)
 		ary_apply_begin_batch(store);
-	bool has_value = apply_writes(store, append->active);
+	apply_writes(store, append->active);
 	if (append->has_batch)
 		ary_apply_end_batch(store);
-	if (has_value)
+	if (has_values(store))
 		atomic_store(&store->disk_full, false);
 	atomic_fetch_add(&store->counters.groups, 1);
 }
@@ -204,9 +210,23 @@ static enum ary_status build(struct ary_store *store, struct ary_append *append,
 		ary_raft_log_put_drops(store, append);
 	if (!after_jump)
 		ary_expire_append(store, append);
-	ary_append_refresh_space(store, committer->times.begun_ns);
+	ary_space_refresh(store, committer->times.begun_ns);
 	ary_commit_accept_writes(store, append, writes);
 	return ARY_OK;
+}
+
+/* Makes room for the group APPEND, and stores it. The empty placement map never stalls, because it
+ * is stored in the middle of another group's commit. */
+static enum ary_status store_group(struct ary_store *store, struct ary_append *append,
+				   struct ary_error *err)
+{
+	enum ary_status status = ARY_OK;
+	if (!store->committer.is_enabling_sharding)
+		status = ary_room_make(store, store->committer.lines.size, has_values(store), err);
+	if (status == ARY_OK)
+		return ary_append_commit(store, append, err);
+	ary_append_discard(store, append);
+	return status;
 }
 
 enum ary_status ary_group_try(struct ary_store *store, struct ary_write *writes,
@@ -241,7 +261,7 @@ enum ary_status ary_group_try(struct ary_store *store, struct ary_write *writes,
 				ary_visibility_publish(store);
 		}
 	} else {
-		status = ary_append_commit(store, &append, err);
+		status = store_group(store, &append, err);
 		if (status == ARY_OK) {
 			if (store->is_replicated)
 				ary_raft_log_clear_drops(store);
@@ -285,7 +305,7 @@ static void fail_all(struct ary_write *writes, const struct ary_error *err)
 	}
 }
 
-static void commit(struct ary_store *store, struct ary_write *writes)
+static bool commit(struct ary_store *store, struct ary_write *writes)
 {
 	struct ary_error err = {.status = ARY_OK};
 	bool had_expires = false;
@@ -307,38 +327,42 @@ static void commit(struct ary_store *store, struct ary_write *writes)
 	 * clients' writes alone may fit. */
 	if (status == ARY_NO_SPACE && had_expires && writes != NULL)
 		status = ary_group_try(store, writes, &had_expires, &err);
+	while (status == ARY_NO_SPACE && writes != NULL && ary_room_make_after_failure(store))
+		status = ary_group_try(store, writes, &had_expires, &err);
 	if (writes == NULL && atomic_load(&store->counters.expired) == expired)
 		ary_expire_back_off(store);
-	if (status == ARY_OK)
-		return;
+	if (status == ARY_OK || status == ARY_WOULD_BLOCK)
+		return status == ARY_OK;
 	if (status == ARY_NO_SPACE)
-		ary_append_set_disk_full(store);
+		ary_room_set_disk_full(store);
 	/* STATUS may differ from the status in ERR, and takes precedence. For example, ERR says
 	 * that this node ran out of space, but STATUS is UNCERTAIN: other nodes got the group, and
 	 * may still commit it. */
 	err.status = status;
 	fail_all(writes, &err);
+	return true;
 }
 
 /* Commits WRITES, a single batch with more than ARY_GROUP_WRITES_MAX writes. It gets a temporary
  * table of pending writes, so that the usual table stays small enough for the CPU cache. */
-static void commit_large(struct ary_store *store, struct ary_write *writes)
+static bool commit_large(struct ary_store *store, struct ary_write *writes)
 {
 	struct ary_committer *committer = &store->committer;
 	struct ary_group *usual = committer->group;
 	committer->group = ary_group_create(writes->batch_count);
+	bool is_decided = true;
 	if (committer->group != NULL)
-		commit(store, writes);
+		is_decided = commit(store, writes);
 	else
 		writes->status = ary_fail(&writes->error, ARY_NO_MEMORY, "no memory for a batch");
 	ary_group_destroy(committer->group);
 	committer->group = usual;
+	return is_decided;
 }
 
-void ary_group_commit(struct ary_store *store, struct ary_write *writes)
+bool ary_group_commit(struct ary_store *store, struct ary_write *writes)
 {
 	if (writes != NULL && writes->batch_count > ARY_GROUP_WRITES_MAX)
-		commit_large(store, writes);
-	else
-		commit(store, writes);
+		return commit_large(store, writes);
+	return commit(store, writes);
 }

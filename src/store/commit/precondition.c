@@ -13,6 +13,8 @@
 #include "store/commit/quota.h"
 #include "store/commit/seq_jump.h"
 #include "store/core/hooks.h"
+#include "store/core/upload.h"
+#include "store/space/room.h"
 
 /* While the commit thread checks one write, it prefetches the index slots of the next ones into the
  * CPU cache. This is the prefetch distance. */
@@ -348,6 +350,17 @@ static uint64_t space_of(const struct ary_append *append, const struct ary_write
 	return ary_record_line_bytes_max(&record);
 }
 
+/* Checks that the disk has room for WRITE, and for the parts that are known to follow it. */
+static enum ary_status check_space(struct ary_store *store, const struct ary_append *append,
+				   const struct ary_write *write, struct ary_error *err)
+{
+	uint64_t bytes = store->committer.lines.size + space_of(append, write);
+	enum ary_status status = ary_room_check(store, bytes, err);
+	if (status != ARY_OK || write->following_bytes == 0)
+		return status;
+	return ary_room_check_upload(store, bytes + ary_upload_following_space(store, write), err);
+}
+
 /* Checks WRITE and, if it is accepted, adds it to the group. Returns the status of WRITE. */
 static enum ary_status try_write(struct ary_store *store, struct ary_append *append,
 				 struct ary_write *write)
@@ -372,7 +385,7 @@ static enum ary_status try_write(struct ary_store *store, struct ary_append *app
 	if (status == ARY_OK && write->quota.size > 0)
 		status = ary_quota_check(store, write);
 	if (status == ARY_OK && !ary_commit_uses_reserve(store, write))
-		status = ary_append_check_space(store, space_of(append, write), err);
+		status = check_space(store, append, write, err);
 	if (status == ARY_OK && write->source_seq != 0)
 		status = ary_seq_jump_before(store, append, write, err);
 	if (status == ARY_OK && write->step != NULL)
@@ -514,8 +527,9 @@ static enum ary_status check_batch(struct ary_store *store, const struct ary_app
 		has_quota = has_quota || write->quota.size > 0;
 	}
 	enum ary_status status = has_quota ? ary_quota_check(store, first) : ARY_OK;
-	return space == 0 || status != ARY_OK ? status
-					      : ary_append_check_space(store, space, &first->error);
+	return space == 0 || status != ARY_OK
+		       ? status
+		       : ary_room_check(store, store->committer.lines.size + space, &first->error);
 }
 
 /* Removes a batch that cannot be stored as a whole from the group. Restores the state from before

@@ -5,6 +5,7 @@
 #include "store/commit/commit.h"
 #include "store/compaction/compactor_private.h"
 #include "store/raftlog/raft_log.h"
+#include "store/space/space.h"
 
 enum {
 	/* Spared stale bytes may take 1/ROOM_DIVISOR of the space that the live data leaves. */
@@ -19,17 +20,11 @@ enum {
 	POLL_MS = 10,
 };
 
-static uint64_t capacity_bytes(const struct ary_store *store)
-{
-	return ary_min_u64(store->committer.space_free_bytes, UINT64_MAX / 2) +
-	       atomic_load(&store->segments.bytes);
-}
-
 static uint64_t spared_bytes_max(const struct ary_store *store)
 {
 	uint64_t live_bytes = atomic_load(&store->segments.live_bytes);
-	uint64_t room_bytes = capacity_bytes(store);
-	room_bytes -= ary_min_u64(room_bytes, live_bytes + store->options.disk_reserve_bytes);
+	uint64_t room_bytes = ary_less_u64(ary_space_capacity_bytes(store),
+					   live_bytes + ary_space_reserve_bytes(store));
 	return ary_min_u64(room_bytes / ROOM_DIVISOR, ary_max_u64(live_bytes, LIVE_BYTES_MIN));
 }
 

@@ -9,23 +9,14 @@
 #include "base/number.h"
 #include "store/archive/retention.h"
 #include "store/commit/commit.h"
-#include "store/compaction/catch_up.h"
 #include "store/compaction/compactor_private.h"
 #include "store/compaction/run.h"
+#include "store/compaction/trigger.h"
 #include "store/core/rate_limit.h"
 #include "store/history/key_index_builder.h"
 #include "store/recovery/snapshot.h"
+#include "store/space/room.h"
 
-/* A compaction starts when half of all bytes are stale, but only with at least this many stale
- * bytes. */
-static const uint64_t HALF_STALE_BYTES_MIN = 4 << 20;
-/* On a full disk, this many stale bytes start a compaction. */
-static const uint64_t FULL_STALE_BYTES_MIN = 1 << 20;
-/* After a failure, no automatic compaction starts for this long. */
-static const uint64_t RETRY_NS = UINT64_C(30000000000);
-/* If no segment was worth a compaction, the next check waits until the stale bytes have grown by a
- * fraction of 1/QUIET_DIVISOR. */
-enum { QUIET_DIVISOR = 8 };
 /* The wall clock may jump, so the archive is checked for expired files at least this often. */
 static const uint64_t ARCHIVE_CHECK_MS = 3600000;
 /* While readers use replaced segments, these are checked this often. */
@@ -49,29 +40,6 @@ void ary_compactor_constrain(struct ary_store *store, uint64_t merge_bytes_max, 
 {
 	atomic_store(&store->compactor->merge_bytes_max, merge_bytes_max);
 	atomic_store(&store->compactor->lacks_room, lacks_room);
-}
-
-/* Only for the commit thread. */
-static uint64_t count_stale_bytes(struct ary_store *store)
-{
-	uint64_t retain_ms = ary_compactor_retain_ms(store, ARY_EFFORT_AUTOMATIC);
-	return ary_segment_table_cached_stale_bytes(&store->segments, retain_ms);
-}
-
-/* Whether there are enough stale bytes for a compaction. */
-static bool is_due(struct ary_store *store, uint64_t *stale_bytes_out)
-{
-	uint64_t threshold = store->options.compact_stale_bytes;
-	if (threshold == 0)
-		return false;
-	uint64_t stale_bytes = count_stale_bytes(store);
-	*stale_bytes_out = stale_bytes;
-	if (stale_bytes >= threshold)
-		return true;
-	if (atomic_load(&store->disk_full) && stale_bytes >= FULL_STALE_BYTES_MIN)
-		return true;
-	return stale_bytes >= HALF_STALE_BYTES_MIN &&
-	       stale_bytes >= atomic_load(&store->segments.bytes) / 2;
 }
 
 static enum ary_compaction_effort effort_of(bool full)
@@ -143,17 +111,6 @@ static uint64_t request_run(struct ary_store *store, enum ary_compaction_effort 
 	return number;
 }
 
-/* Whether to skip the search for segments to compact: the last search found none, and STALE_BYTES
- * have hardly grown since. On a full disk a smaller growth triggers the next search. */
-static bool is_quiet(struct ary_store *store, uint64_t stale_bytes)
-{
-	uint64_t quiet_bytes = store->committer.quiet_stale_bytes;
-	uint64_t more = quiet_bytes / QUIET_DIVISOR;
-	if (atomic_load(&store->disk_full) && more > FULL_STALE_BYTES_MIN)
-		more = FULL_STALE_BYTES_MIN;
-	return quiet_bytes > 0 && stale_bytes <= quiet_bytes + more;
-}
-
 /* Wakes the compaction thread when the active segment has grown by another `key_index_block_bytes`,
  * so that the thread adds this block to the key index. */
 static void note_blocks(struct ary_store *store)
@@ -170,26 +127,16 @@ static void note_blocks(struct ary_store *store)
 
 void ary_compactor_consider(struct ary_store *store)
 {
-	struct ary_compactor *compactor = store->compactor;
-	uint64_t stale_bytes;
 	note_blocks(store);
-	if (atomic_load(&store->read_only) || !is_due(store, &stale_bytes) ||
-	    is_quiet(store, stale_bytes))
-		return;
-	uint64_t now = ary_monotonic_ns(store->options.env);
-	ary_mutex_lock(&compactor->lock);
-	bool may_start = compactor->report.state != ARY_COMPACTION_RUNNING &&
-			 !compactor->stopping &&
-			 (compactor->report.status == ARY_OK || now >= compactor->retry_ns);
-	ary_mutex_unlock(&compactor->lock);
-	if (!may_start)
-		return;
-	if (ary_compaction_run_is_worthwhile(store)) {
+	if (ary_trigger_is_due(store, false))
 		(void)request_run(store, ARY_EFFORT_AUTOMATIC);
-		return;
-	}
-	store->committer.quiet_stale_bytes = stale_bytes;
-	ary_catch_up_defer(store);
+}
+
+bool ary_compactor_hasten(struct ary_store *store)
+{
+	if (ary_trigger_is_due(store, true))
+		(void)request_run(store, ARY_EFFORT_AUTOMATIC);
+	return ary_trigger_is_running(store);
 }
 
 static void answer(struct ary_compaction_request *request, enum ary_status status, const char *why)
@@ -331,14 +278,15 @@ static void count_result(struct ary_store *store, enum ary_status status)
 		atomic_fetch_add(&counters->compactions_failed, 1);
 }
 
-static void log_result(const struct ary_compaction_report *report)
+static void log_result(const struct ary_store *store, const struct ary_compaction_report *report)
 {
 	if (report->status == ARY_OK)
 		ary_diag(ARY_DIAG_INFO, "compacted",
 			 "logs_before=%" PRIu64 " logs_after=%" PRIu64 " bytes_before=%" PRIu64
-			 " bytes_after=%" PRIu64 " ms=%" PRIu64,
+			 " bytes_after=%" PRIu64 " ms=%" PRIu64 " history_bytes=%" PRIu64,
 			 report->logs_before, report->logs_after, report->bytes_before,
-			 report->bytes_after, report->duration_ms);
+			 report->bytes_after, report->duration_ms,
+			 atomic_load(&store->archived_bytes));
 	else if (report->status != ARY_CANCELLED)
 		ary_diag_failure(ARY_DIAG_ERROR, "compaction_failed", &report->error);
 }
@@ -360,7 +308,7 @@ static void finish_report_locked(struct ary_store *store, const struct ary_segme
 	report->records_kept = atomic_load(&compactor->records_kept);
 	report->records_dropped = atomic_load(&compactor->records_dropped);
 	report->duration_ms = (now - compactor->started_ns) / 1000000;
-	compactor->retry_ns = now + RETRY_NS;
+	compactor->ended_ns = now;
 }
 
 /* Removes and returns the requests that the finished run answers. After a cancel, these are the
@@ -419,7 +367,7 @@ static void finish_run(struct ary_store *store, const struct ary_error *err)
 		begin_run_locked(store, compactor->next_effort, &sum);
 	ary_mutex_unlock(&store->compactor->lock);
 	count_result(store, copy.status);
-	log_result(&copy);
+	log_result(store, &copy);
 	if (copy.status == ARY_CANCELLED && stopping)
 		copy.status = ary_fail(&copy.error, ARY_SHUTDOWN, "the store is closing");
 	answer_all(answered, &copy);
@@ -483,20 +431,24 @@ void ary_compactor_wake(struct ary_store *store)
 	ary_mutex_unlock(&store->compactor->lock);
 }
 
-/* Runs as a job of the commit thread after a compaction run. Checks whether the bytes that became
- * stale during the run justify another one. If the run picked no segment, the next run waits until
- * more bytes are stale. Otherwise it would start at once, and pick nothing again. */
+/* Commit thread job: runs before the end of a run is reported, so that nothing starts the next run
+ * without knowing the outcome. */
+static void note_outcome(struct ary_store *store, struct ary_job *job)
+{
+	ary_trigger_note_outcome(store, job->context);
+}
+
+/* Commit thread job: checks whether the bytes that became stale during a run justify another
+ * one. Stalled writes ask for their own. */
 static void consider_again(struct ary_store *store, struct ary_job *job)
 {
-	const bool *selected = job->context;
-	store->committer.quiet_stale_bytes = *selected ? 0 : count_stale_bytes(store);
-	if (!*selected)
-		ary_catch_up_note_empty_run(store);
+	(void)job;
+	ary_room_note_compacted(store);
 	ary_compactor_consider(store);
 }
 
 /* Frees archive space before a run. A full compaction clears the archive, because no old value may
- * survive it. Other runs remove the expired files, or all files on a full disk. */
+ * survive it. Other runs remove the expired files. */
 static enum ary_status trim_archive(struct ary_store *store, struct ary_error *err)
 {
 	if (atomic_load(&store->read_only))
@@ -510,17 +462,25 @@ static enum ary_status trim_archive(struct ary_store *store, struct ary_error *e
 static void run_compaction(struct ary_store *store)
 {
 	struct ary_error err = {.status = ARY_OK};
-	bool selected = false;
+	struct ary_compaction_outcome outcome = {.has_shrunk = false};
 	err.status = trim_archive(store, &err);
 	if (err.status == ARY_OK)
-		err.status = ary_compaction_run(store, store->compactor->effort, &selected, &err);
+		err.status = ary_compaction_run(store, store->compactor->effort, &outcome, &err);
 	if (!atomic_load(&store->read_only))
 		ary_archive_trim(store);
 	/* After a full compaction, remove SNAPSHOT: it may still have the names of deleted keys. */
 	if (err.status == ARY_OK && store->compactor->effort == ARY_EFFORT_FULL)
 		err.status = ary_snapshot_remove(store, &err);
+	if (outcome.postponed_segments > 0)
+		ary_diag(ARY_DIAG_INFO, "compaction_postponed",
+			 "logs=%zu hint=\"the disk has no room to archive their old values, which "
+			 "stay "
+			 "in the log until writes need the space\"",
+			 outcome.postponed_segments);
+	struct ary_job job = {.run = note_outcome, .context = &outcome};
+	ary_commit_run_job(store, &job);
 	finish_run(store, &err);
-	struct ary_job job = {.run = consider_again, .context = &selected};
+	job.run = consider_again;
 	ary_commit_run_job(store, &job);
 }
 
@@ -547,8 +507,8 @@ static void run(void *context)
 		if (is_run)
 			run_compaction(store);
 		atomic_store(&store->snapshot_due, false);
-		/* Trim the archive even right after a compaction, because the disk may have become
-		 * full at its end. */
+		/* Trim the archive even right after a compaction, because its debt may have become
+		 * due at the end. */
 		if (archive_wait_ms(store) != UINT64_MAX)
 			ary_archive_trim(store);
 		if (!atomic_load(&store->disk_full))

@@ -41,6 +41,9 @@ void ary_compactor_stop(struct ary_store *store);
  * commit thread's. */
 void ary_compactor_consider(struct ary_store *store);
 
+/* As ary_compactor_consider, however few bytes are stale. Returns whether a compaction runs now. */
+bool ary_compactor_hasten(struct ary_store *store);
+
 /* Returns the tombstone cutoff of a compaction with EFFORT: tombstones written at or after this
  * time are retained, so that watchers still get them. UINT64_MAX: none are retained. Threads:
  * any. */

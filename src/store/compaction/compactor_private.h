@@ -25,6 +25,8 @@ struct ary_compactor {
 	uint64_t active_block;
 	/* The replicated seq after the last run that picked no segment. Commit thread only. */
 	uint64_t replicated_seq;
+	/* After an urgent run in vain, no write stalls before this time. Commit thread only. */
+	uint64_t futile_until_ns;
 	struct ary_mutex lock; /* guards all fields below, except the atomic counters */
 	struct ary_cond work;  /* signalled when a run begins, and to end the thread */
 	struct ary_compaction_request *waiting; /* requests for the current or the next run */
@@ -41,7 +43,7 @@ struct ary_compactor {
 	struct ary_compaction_report *old_reports;
 	uint64_t started_seq; /* the last seq when the current run began */
 	uint64_t started_ns;  /* when the current run began */
-	uint64_t retry_ns;    /* after a failure, no automatic compaction starts before this time */
+	uint64_t ended_ns;    /* when the last run ended */
 	/* see ary_compactor_constrain */
 	_Atomic uint64_t merge_bytes_max;
 	_Atomic bool lacks_room;

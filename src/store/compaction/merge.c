@@ -11,9 +11,10 @@
 #include "store/archive/writer.h"
 #include "store/commit/append.h"
 #include "store/commit/commit.h"
+#include "store/compaction/claim.h"
 #include "store/compaction/compactor_private.h"
 #include "store/compaction/install.h"
-#include "store/compaction/migrated.h"
+#include "store/compaction/omitted.h"
 #include "store/core/rate_limit.h"
 #include "store/datadir/log_reader.h"
 
@@ -38,7 +39,7 @@ struct work {
 	uint64_t needed_seq;
 	uint64_t needed_ms;		   /* time of the record with `needed_seq` */
 	struct ary_archive_writer archive; /* archives the dropped lines */
-	struct ary_migrated migrated;	   /* the dropped values that are not archived */
+	struct ary_omitted omitted;	   /* the dropped values that are not archived */
 	uint64_t digits;		   /* the checksum of the output's first line */
 	bool write_failed;		   /* the last write to the output failed */
 	/* the input segment that could not be read, or NULL */
@@ -219,7 +220,7 @@ static enum ary_status copy_line(void *context, const struct ary_scan_line *line
 	work->seal_seq = line->record->seq;
 	if (!ary_merge_keeps(work->store, work->merge, line->record, &work->purged_seq)) {
 		atomic_fetch_add_explicit(&compactor->records_dropped, 1, memory_order_relaxed);
-		return ary_migrated_archive(&work->migrated, &work->archive, line, err);
+		return ary_omitted_archive(&work->omitted, &work->archive, line, err);
 	}
 	atomic_fetch_add_explicit(&compactor->records_kept, 1, memory_order_relaxed);
 	work->lines++;
@@ -395,13 +396,13 @@ static enum ary_status merge_segments(struct work *work, struct ary_error *err)
 				  err);
 }
 
-static struct ary_archive_estimate estimate(const struct ary_merge *merge, uint64_t migrated_bytes)
+static struct ary_archive_estimate estimate(const struct ary_merge *merge, uint64_t omitted_bytes)
 {
 	uint64_t bytes = 0;
 	for (size_t i = 0; i < merge->count; i++)
 		bytes += atomic_load(&merge->inputs[i]->bytes);
 	return (struct ary_archive_estimate){
-		.dropped_bytes = bytes - ary_min_u64(bytes, merge->kept_bytes + migrated_bytes),
+		.dropped_bytes = bytes - ary_min_u64(bytes, merge->kept_bytes + omitted_bytes),
 		.kept_bytes = merge->kept_bytes,
 	};
 }
@@ -410,18 +411,23 @@ enum ary_status ary_merge_run(struct ary_store *store, const struct ary_merge *m
 			      struct ary_segment_entry **unreadable_out, struct ary_error *err)
 {
 	struct work work = {.store = store, .merge = merge, .err = err};
-	enum ary_status status = ary_migrated_find(&work.migrated, store, merge, err);
+	enum ary_status status = ary_omitted_find(&work.omitted, store, merge, err);
 	if (status == ARY_OK) {
+		const struct ary_archive_estimate bytes = estimate(merge, work.omitted.bytes);
 		ary_archive_writer_begin(&work.archive, store, &store->compactor->pacer,
-					 merge->wants_archive,
-					 estimate(merge, work.migrated.bytes));
-		status = merge_segments(&work, err);
+					 merge->wants_archive, bytes);
+		status = ary_claim_begin(store, merge, bytes, &work.archive, err);
 	}
+	bool has_claim = status == ARY_OK;
+	if (has_claim)
+		status = merge_segments(&work, err);
 	if (work.unreadable != NULL)
 		*unreadable_out = work.unreadable;
 	ary_archive_writer_release(&work.archive);
-	ary_migrated_release(&work.migrated);
+	ary_omitted_release(&work.omitted);
 	ary_segment_unref(work.output);
 	ary_buf_release(&work.buffer);
+	if (has_claim)
+		ary_claim_end(store);
 	return status;
 }

@@ -44,12 +44,14 @@ struct ary_merge {
 	uint64_t retain_ms;
 	uint64_t kept_bytes; /* the expected size of the new segment */
 	bool wants_archive;  /* archive the dropped lines, if there is room */
+	bool is_urgent;	     /* the merges of this run can free the space that writes lack */
 };
 
 /* Replaces the input segments of MERGE by one new segment.
  * NO_SPACE, IO, NO_MEMORY, BUSY, CORRUPT, CANCELLED: the store's contents and files are unchanged.
  * There is one exception: the new segment was committed, but the index could not be pointed to it.
  * Then all these segments stay open, the segment table is `broken`, and no further merge may run.
+ * WOULD_BLOCK: the merge is postponed (claim.h), and nothing has changed.
  * READ_ONLY, UNCERTAIN: the store is read-only, or has become so.
  * If the merge failed because a segment cannot be read, *UNREADABLE_OUT is set to that segment. */
 ARY_MUST_CHECK enum ary_status ary_merge_run(struct ary_store *store, const struct ary_merge *merge,

@@ -127,6 +127,26 @@ static void find_blocking(struct picker *picker)
 	}
 }
 
+/* Whether GROUP, a merge of several segments, is within the size limits. */
+static bool fits(const struct picker *picker, const struct group *group)
+{
+	const struct ary_picker_limits *limits = picker->limits;
+	return group->kept <= ary_min_u64(limits->bytes_max, limits->room_bytes) &&
+	       (limits->output_bytes_max == 0 || group->kept <= limits->output_bytes_max) &&
+	       (limits->input_bytes_max == 0 ||
+		group->kept + group->gain <= limits->input_bytes_max);
+}
+
+static void add_step(struct ary_pick *pick, const struct group *group)
+{
+	pick->steps[pick->count++] = (struct ary_pick_step){
+		.first = group->first,
+		.count = group->end - group->first,
+		.kept_bytes = group->kept,
+	};
+	pick->gain_bytes += group->gain;
+}
+
 /* If all segments together are small, picks one merge of all of them, because copying costs next to
  * nothing. Returns whether it picked that merge. */
 static bool pick_all(struct picker *picker)
@@ -141,17 +161,10 @@ static bool pick_all(struct picker *picker)
 		all.gain += segment->dead + segment->marks + segment->tombstones;
 		all.kept += segment->live + segment->retained;
 	}
-	if (bytes > picker->small_bytes || all.gain == 0)
+	if (bytes > picker->small_bytes || all.gain == 0 || !fits(picker, &all))
 		return false;
-	picker->pick->steps[picker->pick->count++] =
-		(struct ary_pick_step){.first = 0, .count = all.end, .kept_bytes = all.kept};
+	add_step(picker->pick, &all);
 	return true;
-}
-
-static uint64_t group_bytes_max(const struct picker *picker)
-{
-	const struct ary_picker_limits *limits = picker->limits;
-	return limits->bytes_max < limits->room_bytes ? limits->bytes_max : limits->room_bytes;
 }
 
 /* Adds the adjacent segment I to GROUP if that is worthwhile. Returns whether it did. */
@@ -162,7 +175,7 @@ static bool extend(const struct picker *picker, struct group *group, size_t i)
 	wider.gain += score->gain;
 	wider.kept += score->kept;
 	wider.extra += score->is_worthwhile ? 0 : score->kept;
-	if (picker->segments[i].unreadable || wider.kept > group_bytes_max(picker) ||
+	if (picker->segments[i].unreadable || !fits(picker, &wider) ||
 	    wider.extra > wider.gain / EXTRA_DIVISOR + picker->small_bytes ||
 	    (picker->segments[i].active && !score->is_worthwhile))
 		return false;
@@ -196,18 +209,17 @@ static void pick_groups(struct picker *picker)
 	size_t i = 0;
 	while (i < picker->count) {
 		const struct score *score = &picker->scores[i];
-		bool fits = score->kept <= picker->limits->room_bytes;
-		if (!score->is_worthwhile || !fits) {
-			pick->too_large += score->is_worthwhile;
+		uint64_t lacking_bytes = ary_less_u64(score->kept, picker->limits->room_bytes);
+		if (score->is_worthwhile && lacking_bytes > 0) {
+			pick->too_large++;
+			pick->lacking_bytes = ary_max_u64(pick->lacking_bytes, lacking_bytes);
+		}
+		if (!score->is_worthwhile || lacking_bytes > 0) {
 			i++;
 			continue;
 		}
 		struct group group = gather(picker, i, low);
-		pick->steps[pick->count++] = (struct ary_pick_step){
-			.first = group.first,
-			.count = group.end - group.first,
-			.kept_bytes = group.kept,
-		};
+		add_step(pick, &group);
 		low = group.end;
 		i = group.end;
 	}

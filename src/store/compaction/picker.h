@@ -50,6 +50,10 @@ struct ary_picker_limits {
 	uint64_t percent;
 	uint64_t bytes_max;  /* size limit for the output of merging several segments */
 	uint64_t room_bytes; /* usable disk space; a merge that needs more must wait */
+	/* Size limits that the volume sets for merging several segments: of the output, and of the
+	 * inputs, since those bytes go to the output or to the archive. 0: no limit. */
+	uint64_t output_bytes_max;
+	uint64_t input_bytes_max;
 };
 
 /* One merge: the segments `first` to `first + count - 1` become one. */
@@ -62,7 +66,9 @@ struct ary_pick_step {
 struct ary_pick {
 	struct ary_pick_step *steps; /* oldest segments first; owned */
 	size_t count;
-	size_t too_large; /* segments that are worth a merge, but do not fit on the disk */
+	size_t too_large;	/* segments that are worth a merge, but do not fit on the disk */
+	uint64_t lacking_bytes; /* the further room that the largest of those segments needs */
+	uint64_t gain_bytes;	/* what all steps drop */
 };
 
 /* Returns the space usage of the segment ENTRY. Tombstones written at or after the time RETAIN_MS

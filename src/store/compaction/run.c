@@ -6,30 +6,40 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/number.h"
+#include "store/archive/retention.h"
 #include "store/commit/append.h"
 #include "store/commit/commit.h"
 #include "store/compaction/audit.h"
 #include "store/compaction/catch_up.h"
+#include "store/compaction/claim.h"
 #include "store/compaction/compactor_private.h"
 #include "store/compaction/merge.h"
 #include "store/compaction/picker.h"
 #include "store/compaction/purge.h"
 #include "store/core/hooks.h"
 #include "store/core/rate_limit.h"
+#include "store/space/room.h"
 
 /* An automatic compaction rewrites a segment if `compact_percent` of it is stale. For a compaction
  * that a client requests, that threshold is divided by this number. */
 enum { REQUESTED_DIVISOR = 4 };
 
-/* A compaction leaves some disk space free for deletes: the disk reserve divided by
- * RESERVE_DIVISOR, but at most the free space divided by FREE_DIVISOR. */
-enum { RESERVE_DIVISOR = 4, FREE_DIVISOR = 2 };
+/* The inputs of a merge of several segments take at most this fraction of the free space, so that
+ * writes have room meanwhile. */
+enum { INPUT_DIVISOR = 2 };
+
+/* No write stalls for a gain below this fraction of `disk_reserve_bytes`, within these bounds. */
+enum { GAIN_DIVISOR = 8, GAIN_BYTES_MIN = 4 << 10, GAIN_BYTES_MAX = 1 << 20 };
 
 struct run {
 	struct ary_store *store;
 	enum ary_compaction_effort effort;
 	bool skips_unreadable; /* skip segments that an earlier merge could not read */
+	/* Writes lack space, and the picked merges can free it. They spare nothing for watchers or
+	 * other nodes. */
+	bool is_urgent;
 	uint64_t room_bytes;
+	struct ary_compaction_outcome *outcome; /* borrowed */
 	uint64_t retain_ms; /* tombstones since this time are retained for watchers */
 	/* The segments that the picker chooses from, oldest first. */
 	struct ary_segment_entry **candidates;
@@ -42,17 +52,31 @@ struct run {
 	struct ary_error *err;
 };
 
-static struct ary_picker_limits limits_of(const struct ary_store *store,
-					  enum ary_compaction_effort effort, uint64_t room_bytes)
+static bool wants_archive(const struct run *run)
 {
-	uint64_t percent = store->options.compact_percent;
-	if (effort == ARY_EFFORT_REQUESTED)
-		percent /= REQUESTED_DIVISOR;
+	/* A full compaction must purge the dropped lines, not archive them. */
+	return run->effort != ARY_EFFORT_FULL && run->store->options.history_ms > 0;
+}
+
+static uint64_t percent_of(const struct run *run)
+{
+	uint64_t percent = run->store->options.compact_percent;
+	if (run->effort == ARY_EFFORT_FULL)
+		return 0;
+	return run->effort == ARY_EFFORT_REQUESTED ? percent / REQUESTED_DIVISOR : percent;
+}
+
+static struct ary_picker_limits limits_of(const struct run *run, uint64_t percent)
+{
+	const struct ary_store *store = run->store;
+	uint64_t input_bytes_max = ary_space_mergeable_bytes(store) / INPUT_DIVISOR + 1;
 	return (struct ary_picker_limits){
-		.percent = effort == ARY_EFFORT_FULL ? 0 : percent,
+		.percent = percent,
 		.bytes_max = ary_min_u64(store->options.merge_bytes_max,
 					 atomic_load(&store->compactor->merge_bytes_max)),
-		.room_bytes = room_bytes,
+		.room_bytes = run->room_bytes,
+		.output_bytes_max = ary_space_segment_bytes(store),
+		.input_bytes_max = wants_archive(run) ? input_bytes_max : 0,
 	};
 }
 
@@ -76,14 +100,15 @@ static void note_unreadable(struct ary_compactor *compactor, const struct ary_se
 }
 
 /* Runs the picker on the current segment table. Threads: the commit thread's. */
-static void pick_segments(struct run *run)
+static void pick_segments(struct run *run, uint64_t percent)
 {
 	const struct ary_segment_table *table = &run->store->segments;
-	const struct ary_picker_limits limits = limits_of(run->store, run->effort, run->room_bytes);
+	const struct ary_picker_limits limits = limits_of(run, percent);
 	run->candidates = ary_alloc((table->count + 1) * sizeof(struct ary_segment_entry *));
 	run->usage = ary_alloc((table->count + 1) * sizeof(*run->usage));
 	run->count = table->count;
-	run->retain_ms = ary_compactor_retain_ms(run->store, run->effort);
+	run->retain_ms = run->is_urgent ? UINT64_MAX
+					: ary_compactor_retain_ms(run->store, run->effort);
 	for (size_t i = 0; i < run->count; i++) {
 		run->candidates[i] = table->ordered[i];
 		run->usage[i] = ary_picker_segment_of(run->candidates[i], run->retain_ms);
@@ -91,7 +116,8 @@ static void pick_segments(struct run *run)
 			run->skips_unreadable &&
 			was_unreadable(run->store->compactor, run->candidates[i]);
 	}
-	bool spares_nothing = run->effort == ARY_EFFORT_FULL || run->store->committer.full_logged;
+	bool spares_nothing = run->effort == ARY_EFFORT_FULL || run->store->committer.full_logged ||
+			      run->is_urgent;
 	run->count = ary_catch_up_spare(run->store, spares_nothing);
 	if (run->count > 0 && !table->ordered[run->count - 1]->sealed &&
 	    ary_segment_entry_stale_bytes(table->ordered[run->count - 1], run->retain_ms) == 0)
@@ -116,10 +142,54 @@ bool ary_compaction_run_is_worthwhile(struct ary_store *store)
 		.effort = ARY_EFFORT_AUTOMATIC,
 		.room_bytes = UINT64_MAX,
 	};
-	pick_segments(&run);
+	pick_segments(&run, percent_of(&run));
 	bool is_worthwhile = run.pick.count > 0;
 	release(&run);
 	return is_worthwhile;
+}
+
+/* Returns how many bytes of disk space a merge can get. */
+static uint64_t find_room(struct ary_store *store)
+{
+	return ary_space_mergeable_bytes(store) + ary_archive_count_bytes(store);
+}
+
+static uint64_t gain_bytes_min(const struct ary_store *store)
+{
+	uint64_t bytes = store->options.disk_reserve_bytes / GAIN_DIVISOR;
+	return ary_min_u64(ary_max_u64(bytes, GAIN_BYTES_MIN), GAIN_BYTES_MAX);
+}
+
+uint64_t ary_compaction_run_count_gain(struct ary_store *store)
+{
+	struct run run = {
+		.store = store,
+		.effort = ARY_EFFORT_AUTOMATIC,
+		.is_urgent = true,
+		.room_bytes = find_room(store),
+	};
+	pick_segments(&run, 0);
+	uint64_t bytes = run.pick.gain_bytes;
+	release(&run);
+	return bytes >= gain_bytes_min(store) ? bytes : 0;
+}
+
+/* Picks the segments of a pass. If writes lack space that merges can free, lowers the threshold
+ * until the pick frees that much. */
+static void pick_enough(struct run *run)
+{
+	uint64_t lacking_bytes = ary_room_lacking_bytes(run->store);
+	uint64_t wanted_bytes = ary_max_u64(lacking_bytes, gain_bytes_min(run->store));
+	uint64_t percent = percent_of(run);
+	run->room_bytes = find_room(run->store);
+	run->is_urgent = lacking_bytes > 0 &&
+			 ary_compaction_run_count_gain(run->store) >= wanted_bytes;
+	pick_segments(run, percent);
+	while (run->is_urgent && run->pick.gain_bytes < wanted_bytes && percent > 0) {
+		release(run);
+		percent /= 2;
+		pick_segments(run, percent);
+	}
 }
 
 static bool picks_active(const struct run *run)
@@ -139,27 +209,15 @@ static void choose(struct ary_store *store, struct ary_job *job)
 		return;
 	ARY_DCHECK(ary_audit_segments(store));
 	ARY_DCHECK(ary_audit_live_bytes(store));
-	pick_segments(run);
+	ary_space_recount(store);
+	pick_enough(run);
+	run->outcome->was_urgent = run->outcome->was_urgent || run->is_urgent;
 	if (picks_active(run))
 		run->status = ary_append_seal(store, run->err);
 	/* The merged segments will state that they reflect all writes up to `run->seq`. So use the
 	 * seq of the last stored record, not the store's seq counter. The counter may be higher,
 	 * and after a crash new writes could get seqs below it. */
 	run->seq = store->committer.seq_stored;
-}
-
-/* Returns how many bytes of disk space a compaction may use. */
-static uint64_t find_room(struct ary_store *store)
-{
-	uint64_t reserve_bytes = store->options.disk_reserve_bytes / RESERVE_DIVISOR;
-	uint64_t free_bytes;
-	uint64_t total_bytes;
-	/* If the free space is unknown, the merge continues until a write fails. */
-	if (ary_dir_space_exact(store->dir, &free_bytes, &total_bytes, NULL) != ARY_OK)
-		return UINT64_MAX;
-	if (reserve_bytes > free_bytes / FREE_DIVISOR)
-		reserve_bytes = free_bytes / FREE_DIVISOR;
-	return free_bytes - reserve_bytes;
 }
 
 static void report_selection(const struct run *run)
@@ -203,6 +261,24 @@ static bool is_local_failure(const struct run *run, enum ary_status status)
 	       (status == ARY_NO_SPACE || status == ARY_CORRUPT || status == ARY_IO);
 }
 
+/* As ary_merge_run. Adds the result to the outcome of RUN. */
+static enum ary_status run_merge(struct run *run, const struct ary_merge *merge,
+				 struct ary_segment_entry **unreadable_out, struct ary_error *err)
+{
+	struct ary_compactor *compactor = run->store->compactor;
+	uint64_t scanned_bytes = atomic_load(&compactor->scanned_bytes);
+	uint64_t written_bytes = atomic_load(&compactor->written_bytes);
+	enum ary_status status = ary_merge_run(run->store, merge, unreadable_out, err);
+	if (status == ARY_WOULD_BLOCK)
+		run->outcome->postponed_segments += merge->count;
+	else
+		run->outcome->has_tried = true;
+	if (status == ARY_OK && atomic_load(&compactor->scanned_bytes) - scanned_bytes >
+					atomic_load(&compactor->written_bytes) - written_bytes)
+		run->outcome->has_shrunk = true;
+	return status;
+}
+
 /* Runs the picked merges, oldest segments first: once the older segments have no dead values, later
  * merges can drop tombstones. If one merge does not fit on the disk, the others are still tried.
  * After an unreadable segment the remaining merges are skipped, because the picker chose them
@@ -228,11 +304,14 @@ static enum ary_status run_merges(struct run *run, struct ary_error *err)
 			.seq = run->seq,
 			.retain_ms = run->retain_ms,
 			.kept_bytes = step->kept_bytes,
-			/* A full compaction must purge the dropped lines, not archive them. */
-			.wants_archive = run->effort != ARY_EFFORT_FULL &&
-					 run->store->options.history_ms > 0,
+			.wants_archive = wants_archive(run),
+			.is_urgent = run->is_urgent,
 		};
-		status = ary_merge_run(run->store, &merge, &unreadable, err);
+		status = run_merge(run, &merge, &unreadable, err);
+		if (status == ARY_WOULD_BLOCK) {
+			status = ARY_OK;
+			lower_clean(run, step->first, end, &clean);
+		}
 		if (is_local_failure(run, status)) {
 			/* Damage is the most important failure to report. */
 			if (failure.status != ARY_CORRUPT) {
@@ -263,7 +342,6 @@ static enum ary_status run_pass(struct run *run, struct ary_error *err)
 		return ary_fail(
 			err, ARY_IO,
 			"an earlier compaction could not be applied; restart to compact again");
-	run->room_bytes = find_room(run->store);
 	struct ary_job job = {.run = choose, .context = run};
 	ary_commit_run_job(run->store, &job);
 	if (run->status != ARY_OK)
@@ -274,34 +352,30 @@ static enum ary_status run_pass(struct run *run, struct ary_error *err)
 
 /* Picks segments and merges them (one pass). Repeats that while the passes make room for segments
  * that were too large for the disk. */
-static enum ary_status run_passes(struct run *run, bool *selected_out, struct ary_error *err)
+static enum ary_status run_passes(struct run *run, struct ary_error *err)
 {
 	size_t too_large = SIZE_MAX;
+	uint64_t lacking_bytes;
 	enum ary_status status;
 	bool should_continue;
 	do {
 		status = run_pass(run, err);
-		*selected_out = *selected_out || run->pick.count > 0;
 		/* This pass may have made room for a segment that was too large for the disk.
 		 * Repeat only while the number of such segments falls. Otherwise the loop might
 		 * never end, because new writes make other segments worth a merge. */
 		should_continue = status == ARY_OK && run->pick.count > 0 &&
 				  run->pick.too_large > 0 && run->pick.too_large < too_large;
 		too_large = run->pick.too_large;
+		lacking_bytes = run->pick.lacking_bytes;
 		release(run);
 	} while (should_continue);
-	if (status == ARY_OK && too_large > 0)
-		return ary_fail(err, ARY_NO_SPACE,
-				"%zu segments could be compacted, but the disk has no room for the "
-				"new ones",
-				too_large);
-	return status;
+	return status == ARY_OK && too_large > 0 ? ary_claim_refuse(lacking_bytes, err) : status;
 }
 
 enum ary_status ary_compaction_run(struct ary_store *store, enum ary_compaction_effort effort,
-				   bool *selected_out, struct ary_error *err)
+				   struct ary_compaction_outcome *out, struct ary_error *err)
 {
-	struct run run = {.store = store, .effort = effort, .err = err};
+	struct run run = {.store = store, .effort = effort, .outcome = out, .err = err};
 	size_t *unreadable_count = &store->compactor->unreadable_count;
 	struct ary_error purge_error;
 	enum ary_status prepared =
@@ -323,10 +397,10 @@ enum ary_status ary_compaction_run(struct ary_store *store, enum ary_compaction_
 	 * Otherwise they would block all merges of their neighbours for ever. */
 	run.skips_unreadable = *unreadable_count > 0;
 	if (run.skips_unreadable)
-		status = run_passes(&run, selected_out, err);
+		status = run_passes(&run, err);
 	run.skips_unreadable = false;
 	if (status == ARY_OK)
-		status = run_passes(&run, selected_out, err);
+		status = run_passes(&run, err);
 	if (status != ARY_OK)
 		return status;
 	*unreadable_count = 0;

@@ -12,8 +12,19 @@
  * disk. Threads: the commit thread's. */
 bool ary_compaction_run_is_worthwhile(struct ary_store *store);
 
+/* Returns how many bytes merges could drop from the log for writes that lack space. 0 if the gain
+ * is not worth a stall. Threads: the commit thread's. */
+uint64_t ary_compaction_run_count_gain(struct ary_store *store);
+
+struct ary_compaction_outcome {
+	bool was_urgent;	   /* the run was to free the space that writes lack */
+	bool has_tried;		   /* a merge was picked, and not postponed */
+	bool has_shrunk;	   /* a merge has made the log smaller */
+	size_t postponed_segments; /* see claim.h */
+};
+
 /* Runs a compaction that rewrites as much as EFFORT says. Seals the active segment first if it is
- * picked. Sets *SELECTED_OUT to true if any segment is picked; picking none is OK too.
+ * picked. Picking no segment is OK too. Fills OUT, which must be all zero, also after a failure.
  * NO_SPACE, IO, CORRUPT: some segments did not fit on the disk, or could not be read or written.
  * The other segments are merged, now or by the next compaction, unless the segment table is
  * `broken`.
@@ -21,6 +32,7 @@ bool ary_compaction_run_is_worthwhile(struct ary_store *store);
  * READ_ONLY, UNCERTAIN: the store is read-only, or has become so. */
 ARY_MUST_CHECK enum ary_status ary_compaction_run(struct ary_store *store,
 						  enum ary_compaction_effort effort,
-						  bool *selected_out, struct ary_error *err);
+						  struct ary_compaction_outcome *out,
+						  struct ary_error *err);
 
 #endif

@@ -118,16 +118,8 @@ struct ary_committer {
 	bool sync_promised; /* an fsync is scheduled for some unsynced data */
 	/* when the unsynced data must be synced; valid only if `sync_promised` */
 	uint64_t sync_due_ns;
-	uint64_t space_checked_ns; /* when free space was last checked */
-	/* free disk space at `space_checked_ns`, minus the bytes appended since */
-	uint64_t space_free_bytes;
-	uint64_t space_exact_bytes; /* the last result of ary_dir_space_exact */
-	/* `counters.appended_bytes` when `space_exact_bytes` was measured */
-	uint64_t space_exact_at;
 	/* the log message `disk_full` was written, and no `disk_has_room` has followed yet */
 	bool full_logged;
-	/* if the disk is full, its free space is not checked again before this time */
-	uint64_t space_probe_ns;
 	/* How many bytes were stale when the compactor last found no segment worth compacting. It
 	 * searches again only when that number has grown enough. 0: it searches at the next
 	 * chance. */
@@ -169,6 +161,12 @@ struct ary_store_callbacks {
 	void (*consider_compaction)(struct ary_store *store); /* set to ary_compactor_consider */
 	void (*wake_compactor)(struct ary_store *store);      /* set to ary_compactor_wake */
 	void (*give_up_snapshot)(struct ary_store *store);    /* ary_snapshot_disable */
+	/* What yields disk space to writes (store/space/room.h). */
+	bool (*drop_key_indexes)(struct ary_store *store);
+	uint64_t (*count_archive)(struct ary_store *store);
+	bool (*yield_archive)(struct ary_store *store, uint64_t bytes);
+	uint64_t (*count_reclaimable)(struct ary_store *store);
+	bool (*hasten_compaction)(struct ary_store *store);
 	/* Admission control; all three are NULL in a store without it. `admit` gets each valid
 	 * write. If it returns true, it has taken the write, and queues or answers it sooner or
 	 * later. */
@@ -239,6 +237,7 @@ struct ary_store {
 	/* The state of the optional and background features. Each struct is private to the folder
 	 * named beside it; open.c creates and destroys them. */
 	struct ary_placements_state *placements; /* the sharding state; see store/placement */
+	struct ary_space *space;		 /* store/space */
 	struct ary_archive_table *archive;	 /* defined in store/archive */
 	struct ary_history_worker *history;	 /* defined in store/history */
 	struct ary_scrubber *scrubber;		 /* defined in store/recovery */
@@ -280,6 +279,7 @@ struct ary_store {
 	_Atomic uint64_t suspect_files;
 	/* the file system cannot fsync directories; that was logged */
 	_Atomic bool dir_sync_unsupported;
+	_Atomic uint64_t archived_bytes; /* size of the archive; 0 until its table is loaded */
 	_Atomic bool disk_full;
 	_Atomic bool read_only;
 	struct ary_mutex fault_lock;

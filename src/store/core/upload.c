@@ -35,14 +35,22 @@ uint64_t ary_upload_tag(const struct ary_upload *upload)
 struct ary_write ary_upload_next(struct ary_upload *upload, struct ary_bytes *bytes)
 {
 	const uint64_t part_bytes = ary_upload_part_bytes(upload->store);
-	const struct ary_write part = {
+	struct ary_write part = {
 		.op = ARY_WRITE_PART,
 		.value = {bytes->data, (size_t)ary_min_u64(part_bytes, bytes->size)},
 		.upload = upload,
 		.part = upload->next_part++,
 	};
 	*bytes = ary_bytes_skip(*bytes, part.value.size);
+	part.following_bytes = bytes->size;
 	return part;
+}
+
+uint64_t ary_upload_following_space(const struct ary_store *store, const struct ary_write *part)
+{
+	uint64_t bytes = ary_min_u64(part->following_bytes, store->options.value_bytes_max);
+	bool is_base64 = store->options.part_bytes > ARY_RECORD_TEXT_VALUE_BYTES_MAX;
+	return is_base64 ? bytes / 3 * 4 : bytes;
 }
 
 void ary_upload_close(struct ary_upload *upload)

@@ -44,6 +44,9 @@ uint64_t ary_upload_tag(const struct ary_upload *upload);
  * which the caller must submit. The write borrows from BYTES. */
 struct ary_write ary_upload_next(struct ary_upload *upload, struct ary_bytes *bytes);
 
+/* Returns the least disk space that the `following_bytes` of PART will take. */
+uint64_t ary_upload_following_space(const struct ary_store *store, const struct ary_write *part);
+
 /* Closes UPLOAD (taken; NULL is fine). All of its writes must be finished. */
 void ary_upload_close(struct ary_upload *upload);
 

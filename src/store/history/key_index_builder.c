@@ -13,14 +13,15 @@
 #include "store/core/rate_limit.h"
 #include "store/history/key_index.h"
 #include "store/history/sources.h"
+#include "store/space/space.h"
 
 /* A key index covers its file in blocks of a fixed size. A shorter last block is indexed only if it
  * has at least 1/PARTIAL_BLOCK_DIVISOR of that size. */
 enum { PARTIAL_BLOCK_DIVISOR = 16 };
 
-/* Key indexes are built only if the free disk space is at least 1/FREE_DIVISOR of the size of the
- * files to index. That is enough, because the key indexes take at most an eighth of that size. */
-enum { FREE_DIVISOR = 4 };
+/* A table is built only if the free disk space beyond the reserve is at least 1/FREE_DIVISOR of the
+ * size of the files to index. That is less than the headroom that history leaves. */
+enum { FREE_DIVISOR = 32 };
 
 /* A pass asks whether to yield once in this many key indexes that it reads. Asking after each one
  * could starve the building, because every pass reads the key index of the active segment. */
@@ -266,18 +267,19 @@ static bool renew_notes(struct ary_key_index_builder *builder,
 struct sweep {
 	struct ary_dir *dir;
 	const struct ary_key_index_builder *builder;
+	bool has_removed;
 };
 
 static bool sweep_file(void *context, const char *name)
 {
-	const struct sweep *sweep = context;
+	struct sweep *sweep = context;
 	if (!ary_filename_is_key_index(name))
 		return true;
 	struct ary_key_index_note *note = find_note(sweep->builder, name);
 	if (note != NULL)
 		note->is_present = true;
-	else
-		(void)ary_dir_unlink_if_there(sweep->dir, name, NULL);
+	else if (ary_dir_unlink_if_there(sweep->dir, name, NULL) == ARY_OK)
+		sweep->has_removed = true;
 	return true;
 }
 
@@ -294,6 +296,14 @@ static bool sweep_tables(struct ary_store *store, const struct ary_key_index_bui
 		return true;
 	ary_diag_failure(ARY_DIAG_WARN, "leftover_kept", &err);
 	return false;
+}
+
+bool ary_key_index_builder_drop_all(struct ary_store *store)
+{
+	static const struct ary_key_index_builder none;
+	struct sweep sweep = {.builder = &none};
+	return ary_archive_dir(store, false, &sweep.dir, NULL) == ARY_OK &&
+	       ary_dir_list(sweep.dir, sweep_file, &sweep, NULL) == ARY_OK && sweep.has_removed;
 }
 
 /* A cache without history has no room for key indexes in the bound of its directory. */
@@ -333,7 +343,7 @@ static bool may_build(const struct pass *pass)
 	uint64_t total_bytes;
 	return !atomic_load(&store->read_only) && !atomic_load(&store->disk_full) &&
 	       (ary_dir_space(store->dir, &free_bytes, &total_bytes, NULL) != ARY_OK ||
-		free_bytes >= pass->bytes / FREE_DIVISOR);
+		free_bytes >= ary_space_reserve_bytes(store) + pass->bytes / FREE_DIVISOR);
 }
 
 static bool must_yield(const struct pass *pass)

@@ -40,6 +40,10 @@ void ary_key_index_builder_report(struct ary_store *store, const struct ary_hist
 size_t ary_key_index_builder_run(struct ary_key_index_builder *builder, struct ary_store *store,
 				 struct ary_pacer *pacer, ary_key_index_yield should_yield);
 
+/* Removes all key indexes, because writes need their space. Returns whether there were any. A later
+ * pass builds them again. Threads: any. */
+bool ary_key_index_builder_drop_all(struct ary_store *store);
+
 void ary_key_index_builder_release(struct ary_key_index_builder *builder);
 
 #endif

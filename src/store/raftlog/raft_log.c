@@ -517,25 +517,6 @@ void ary_raft_log_set_clock(struct ary_store *store, uint64_t offset_ms)
 	atomic_store(&store->offset_ms, offset_ms);
 }
 
-bool ary_raft_log_has_room(struct ary_store *store, uint64_t bytes)
-{
-	/* Room for the control records that this node writes for itself (Mark, Seal), and for a new
-	 * segment if one is needed. */
-	static const uint64_t MARGIN_BYTES = 1 << 20;
-	const struct ary_committer *committer = &store->committer;
-	ary_append_refresh_space(store, ary_monotonic_ns(store->options.env));
-	if (committer->space_free_bytes >= bytes + MARGIN_BYTES)
-		return true;
-	ary_append_set_disk_full(store);
-	return false;
-}
-
-bool ary_raft_log_can_write(struct ary_store *store)
-{
-	return atomic_load(&store->is_follower) ? ary_raft_log_has_room(store, 0)
-						: ary_append_has_room(store);
-}
-
 void ary_raft_log_become_leader(struct ary_store *store)
 {
 	struct ary_raft_log *raft_log = store->committer.raft_log;

@@ -85,17 +85,9 @@ void ary_raft_log_become_follower(struct ary_store *store, uint64_t time_ms);
  * a guess (ary_clock_is_guessed), returns the time of the last record. Threads: any. */
 uint64_t ary_raft_log_now_ms(struct ary_store *store);
 
-/* Whether the disk has room for BYTES of the leader's records. Ignores the disk reserve, because
- * the records may be removals, which a full disk must accept. */
-bool ary_raft_log_has_room(struct ary_store *store, uint64_t bytes);
-
 /* Sets the clock that this node uses as the leader: the monotonic clock plus OFFSET_MS, instead of
  * the wall clock. So a wrongly set wall clock expires no values. Threads: any. */
 void ary_raft_log_set_clock(struct ary_store *store, uint64_t offset_ms);
-
-/* Whether the disk has room for a short record. This lets a node notice a full disk without
- * writing. */
-bool ary_raft_log_can_write(struct ary_store *store);
 
 /* Makes this node the leader. From now on values expire by its own clock, but values that have
  * already expired stay expired. */

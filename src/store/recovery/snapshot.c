@@ -12,6 +12,7 @@
 #include "store/commit/append.h"
 #include "store/commit/commit.h"
 #include "store/raftlog/raft_log.h"
+#include "store/space/space.h"
 
 /* The index is read in pages of PAGE_KEYS keys. A write that adds or removes a key waits while a
  * page is read, so pages are short. */
@@ -377,7 +378,7 @@ static void write_footer(struct writer *writer)
 static void check_space(struct writer *writer)
 {
 	struct ary_store *store = writer->store;
-	uint64_t wanted = ary_index_memory_bytes(store->index) + store->options.disk_reserve_bytes;
+	uint64_t wanted = ary_index_memory_bytes(store->index) + ary_space_reserve_bytes(store);
 	uint64_t free_bytes;
 	uint64_t total_bytes;
 	writer->status = ary_dir_space(store->dir, &free_bytes, &total_bytes, &writer->err);

@@ -97,12 +97,14 @@ await check('overview: the charts have the scale of their axes', () =>
     const traffic = {uptime_ms: 3 * 3600000 + 2000, step_ms: 5000, total: steps[15], steps}
     const stats = await (await send(single, 'GET', 'stats')).json()
     const history_since = new Date(Date.now() - 3.5 * 864e5).toISOString()
-    await page.route(/stats\?/, route => route.fulfill({json: {...stats, history_since, traffic}}))
+    const json = {...stats, history_since, history_dropped_early: true, traffic}
+    await page.route(/stats\?/, route => route.fulfill({json}))
     await shows(page, 'requests', /last 5 minutes 200\/s 100\/s 0 /)
     await shows(page, 'requests', 'reads 500 writes 250 errors 250')
     await shows(page, 'latency', /4 ms 2 ms 0 .* p50 1 ms p99 4 ms$/)
     await shows(page, 'head', 'up 3 hours')
     await shows(page, 'history', 'History 3 days since ')
+    await page.getByText(/reaches back only 3 days\. .* --history-except/).waitFor()
     const boxOf = async mark => {
       const box = await page.locator(mark).evaluate(path => {
         const {x, y, width, height} = path.getBBox()

@@ -7,6 +7,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/number.h"
 #include "lib/crash/writes.h"
 #include "lib/store/compaction.h"
 #include "store/commit/commit.h"
@@ -137,6 +138,10 @@ static enum sim_verdict fail_call(struct script *script, struct sim_call *call)
 	if (!fails)
 		return SIM_DO;
 	call->short_bytes = sim_draw(&script->random, call->data.size + 1);
+	/* The free space does not explain the failure, so the history yields as to a disk quota. */
+	if (script->store != NULL)
+		script->oracle.since_max = ary_max_u64(script->oracle.since_max,
+						       atomic_load(&script->store->counters.seq));
 	return SIM_FAIL_SPACE;
 }
 
@@ -324,9 +329,8 @@ static void compact(struct script *script)
 	bool full = sim_draw(&script->random, 3) == 0;
 	struct reader *reader = ARY_NEW(struct reader);
 	begin_reading(script, reader);
-	/* Only these compactions may drop history: a full one, one on a full disk, and one that a
-	 * fault has hit. */
-	bool may_forget = full || may_fail || atomic_load(&script->store->disk_full);
+	/* Only a full compaction may drop history, or one that a fault has hit. */
+	bool may_forget = full || may_fail;
 	if (may_forget)
 		script->oracle.since_max = UINT64_MAX;
 	struct ary_compaction_report report = compaction_run(script->store, full);

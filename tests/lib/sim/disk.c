@@ -185,6 +185,22 @@ void sim_names_change(struct sim_names *names, const struct sim_dir_change *chan
 	}
 }
 
+uint64_t sim_disk_used_bytes(const struct sim_disk *disk)
+{
+	uint64_t bytes = 0;
+
+	for (int i = 0; i < disk->inode_count; i++) {
+		if (disk->inodes[i] != NULL && disk->inodes[i]->handles > 0)
+			bytes += disk->inodes[i]->cache.size;
+	}
+	for (size_t i = 0; i < disk->cache.count; i++) {
+		const struct sim_inode *inode = disk->inodes[disk->cache.names[i].inode];
+
+		bytes += inode->handles == 0 ? inode->cache.size : 0;
+	}
+	return bytes;
+}
+
 int sim_disk_new_inode(struct sim_disk *disk)
 {
 	int inode = disk->always_durable ? 0 : disk->inode_count;

@@ -108,6 +108,9 @@ struct sim_entry {
 struct sim_entry sim_disk_entry(const struct sim_disk *disk, size_t i);
 struct sim_entry sim_disk_find(const struct sim_disk *disk, const char *name);
 
+/* Returns the size of all files that have a name or are open. */
+uint64_t sim_disk_used_bytes(const struct sim_disk *disk);
+
 /* Adds an empty file without a name. */
 int sim_disk_new_inode(struct sim_disk *disk);
 /* Count an open or a close of a handle of INODE. */

@@ -8,6 +8,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/number.h"
 
 struct sim_dir {
 	struct ary_dir dir;
@@ -226,14 +227,25 @@ static enum ary_status dir_lock_shared(struct ary_dir *dir, const char *name,
 	return lock(dir, name, false, out, err);
 }
 
+uint64_t sim_env_free_bytes(struct sim_env *sim)
+{
+	if (sim->volume_bytes == 0)
+		return UINT64_C(1) << 40;
+	ary_mutex_lock(&sim->lock);
+	uint64_t used_bytes = sim_disk_used_bytes(&sim->disk) + sim->foreign_bytes;
+	ary_mutex_unlock(&sim->lock);
+	return ary_less_u64(sim->volume_bytes, used_bytes);
+}
+
 static enum ary_status dir_space(struct ary_dir *dir, bool exact, uint64_t *free_bytes_out,
 				 uint64_t *total_bytes_out, struct ary_error *err)
 {
-	(void)dir;
+	struct sim_env *sim = env_of(dir->env);
+
 	(void)exact;
 	(void)err;
-	*free_bytes_out = UINT64_C(1) << 40;
-	*total_bytes_out = UINT64_C(1) << 41;
+	*free_bytes_out = sim_env_free_bytes(sim);
+	*total_bytes_out = sim->volume_bytes > 0 ? sim->volume_bytes : UINT64_C(1) << 41;
 	return ARY_OK;
 }
 
@@ -347,6 +359,16 @@ static struct sim_call call_of(struct ary_file *file, enum sim_op op)
 	};
 }
 
+/* Whether the volume has room for FILE to reach END. */
+static bool fits(struct ary_file *file, uint64_t end)
+{
+	struct sim_env *sim = env_of(file->env);
+	uint64_t bytes;
+
+	return sim->volume_bytes == 0 ||
+	       (file_size(file, &bytes, NULL) == ARY_OK && end <= bytes + sim_env_free_bytes(sim));
+}
+
 static enum ary_status file_write_at(struct ary_file *file, uint64_t offset, const void *data,
 				     size_t size, size_t *written_out, struct ary_error *err)
 {
@@ -356,6 +378,8 @@ static enum ary_status file_write_at(struct ary_file *file, uint64_t offset, con
 	call.offset = offset;
 	call.data = (struct ary_bytes){data, size};
 	enum sim_verdict verdict = judge(sim, &call);
+	if (verdict == SIM_DO && !fits(file, offset + size))
+		verdict = SIM_FAIL_SPACE;
 	size_t taken = verdict == SIM_DO ? size : call.short_bytes;
 	if (verdict != SIM_SKIP) {
 		ary_mutex_lock(&sim->lock);

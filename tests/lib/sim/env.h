@@ -76,6 +76,8 @@ struct sim_env {
 	_Atomic uint64_t wall_ms;
 	_Atomic uint64_t monotonic_ns;
 	uint64_t random_state;
+	uint64_t volume_bytes; /* a write beyond this size fails; 0: there is always room */
+	_Atomic uint64_t foreign_bytes; /* what other programs take of the volume */
 };
 
 /* Initializes SIM with an empty disk whose power can be cut, and clocks that only the test
@@ -85,6 +87,9 @@ void sim_env_init(struct sim_env *sim);
  * tick. */
 void sim_env_init_durable(struct sim_env *sim);
 void sim_env_release(struct sim_env *sim);
+
+/* Returns the free space of SIM. */
+uint64_t sim_env_free_bytes(struct sim_env *sim);
 
 /* Copies the present disk of SIM to OUT (all zero). A store may be running on SIM. */
 void sim_env_copy_disk(struct sim_env *sim, struct sim_disk *out);

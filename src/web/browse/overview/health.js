@@ -35,6 +35,19 @@ function failedCheck(check, reason) {
 }
 
 /**
+ * @param {ServerFigures} figures
+ * @returns {Finding[]}
+ */
+function historyFindings({stats, time}) {
+  if (!stats.history_dropped_early || !stats.history_since) return []
+  const reach = spanText(time - Date.parse(stats.history_since))
+  const text =
+    `History was dropped early: undo reaches back only ${reach}. ` +
+    'Give it more space, or name busy prefixes in --history-except.'
+  return [{severity: 'info', label: 'Short history', text}]
+}
+
+/**
  * What is wrong or under way, the worst first.
  * @param {ServerView} view
  * @returns {Finding[]}
@@ -49,6 +62,7 @@ function findingsOf({readiness, cluster, figures, fault}) {
     findings.push({severity: 'warn', label: 'Degraded', text: `The ${warning}.`})
   findings.push(...(cluster ? nodeFindings(cluster) : []), ...shardFindings(figures?.places ?? {}))
   if (figures?.stats.jwt) findings.push(...issuerFindings(figures.stats.jwt))
+  if (figures) findings.push(...historyFindings(figures))
   const order = ['bad', 'warn', 'info']
   return findings.sort((a, b) => order.indexOf(a.severity) - order.indexOf(b.severity))
 }

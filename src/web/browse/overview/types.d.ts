@@ -52,6 +52,7 @@ interface ServerStats {
   index_bytes: number
   history_bytes: number
   history_since: string | null
+  history_dropped_early?: boolean
   disk_free_bytes: number
   cache_bytes: number
   /** A node of an older version has none, as during a rolling upgrade behind a load balancer. */

@@ -281,17 +281,9 @@ TEST(the_oldest_file_goes_when_there_are_too_many_bytes)
 	assert_int_equal(store_test_compact(test).status, ARY_OK);
 	expect_since(test, seq, seqs[3]);
 	assert_int_equal(store_test_stats(test).history_early_drops, 1);
-	/* All files may take half of the free space. */
-	set_option(test, &test->store->options.history_bytes_max, 0);
-	uint64_t bytes = store_test_stats(test).history_bytes;
-	fault_env_set_space(test->faults, 2 * bytes, 1 << 30);
-	assert_int_equal(store_test_compact(test).status, ARY_OK);
-	expect_since(test, seq, seqs[3]);
-	fault_env_set_space(test->faults, 2 * bytes - 2, 1 << 30);
-	assert_int_equal(store_test_compact(test).status, ARY_OK);
-	assert_int_equal(store_history_files(test->store, NULL, 0), 1);
-	assert_true(store_test_stats(test).history_since > seq);
-	assert_int_equal(store_test_stats(test).history_early_drops, 2);
+	assert_true(store_test_stats(test).is_history_short);
+	fault_env_set_wall_ms(test->faults, NOW_MS + 7 * DAY_MS);
+	assert_false(store_test_stats(test).is_history_short);
 }
 
 /* The folder may be as large as the store was, and not only as large as what is left of it. */
@@ -398,19 +390,21 @@ TEST(a_full_disk_is_compacted_without_history)
 }
 
 /* If a quota is full, the free space of the disk does not show it. */
-TEST(a_full_disk_keeps_none)
+TEST(the_oldest_file_yields_to_a_write_beyond_a_quota)
 {
 	struct store_test *test = *state;
+	uint64_t gone = 0;
 
 	begin(test);
-	come_and_go(test, "k");
-	assert_int_equal(store_test_compact(test).status, ARY_OK);
-	assert_true(store_test_stats(test).history_bytes > 0);
-	atomic_store(&test->store->disk_full, true);
-	/* The next merge may be far away. */
-	ary_compactor_wake(test->store);
-	while (store_test_stats(test).history_bytes > 0)
-		ary_thread_sleep(1);
+	for (int i = 0; i < 2; i++) {
+		gone = come_and_go(test, "k");
+		assert_int_equal(store_test_compact(test).status, ARY_OK);
+	}
+	uint64_t seq = file_at(test, 0).ref.seq;
+	fault_env_fail(test->faults,
+		       (struct fault){.kind = FAULT_FILE_WRITE, .nth = 1, .os_errno = ENOSPC});
+	store_test_set(test, "new", "value");
+	expect_since(test, seq, gone);
 }
 
 /* Without a write in between, a second merge may name its file after the seq up to which the first

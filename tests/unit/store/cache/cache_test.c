@@ -43,7 +43,7 @@ static int setup(void **state)
 	store_test_begin(&test);
 	fault_env_skip_syncs(test.faults);
 	test.options.cache_bytes = SIZE;
-	test.options.cache_stall_ms = DEADLINE_MS;
+	test.options.stall_ms = DEADLINE_MS;
 	test.options.rotate_bytes = SIZE / 32;
 	test.options.merge_bytes_max = SIZE / 16;
 	test.options.history_ms = 0;
@@ -243,7 +243,7 @@ TEST(stop_answers_the_waiting_writers)
 
 TEST(failing_compaction_refuses_writers_and_keeps_the_values)
 {
-	test.options.cache_stall_ms = 0;
+	test.options.stall_ms = 0;
 	store_test_open(&test);
 	flood_until_held();
 	fault_env_fail(test.faults,
@@ -256,7 +256,7 @@ TEST(failing_compaction_refuses_writers_and_keeps_the_values)
 TEST(cache_full_of_locks_refuses_writers_and_takes_removals)
 {
 	struct ary_buf meta = {0};
-	test.options.cache_stall_ms = 0;
+	test.options.stall_ms = 0;
 	assert_int_equal(ary_lock_mark_add(ary_bytes_of(""), &meta, NULL), ARY_OK);
 	store_test_open(&test);
 	store_test_set(&test, "Gemfile.lock", "no lock");

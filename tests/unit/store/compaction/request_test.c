@@ -13,6 +13,7 @@
 #include "lib/store/fixture.h"
 #include "lib/store/log_keys.h"
 #include "lib/test.h"
+#include "store/compaction/compactor.h"
 
 static struct store_test store;
 
@@ -283,6 +284,7 @@ TEST(full_disk_waits_for_every_log_that_pays)
 	store_test_close(&store);
 	store.options.compact_stale_bytes = 1 << 30;
 	store.options.compact_percent = 90;
+	store.options.history_ms = 0;
 	store.options.rotate_bytes = (uint64_t)VALUE_BYTES * (LIVE + STALE);
 	store_test_open(&store);
 	memset(value, 'v', VALUE_BYTES);
@@ -334,6 +336,9 @@ TEST(log_that_does_not_fit_keeps_no_other_from_it)
 
 TEST(merge_that_does_not_fit_is_not_begun)
 {
+	ary_compactor_stop(store.store);
+	store.store->options.history_ms = 0;
+	assert_int_equal(ary_compactor_start(store.store, NULL), ARY_OK);
 	int a = logs_fill(&store, 'a');
 	logs_fill(&store, 'b');
 	int c = logs_fill(&store, 'c');

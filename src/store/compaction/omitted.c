@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "store/compaction/migrated.h"
+#include "store/compaction/omitted.h"
 
 #include <stdlib.h>
 
@@ -37,15 +37,15 @@ static int compare_uploads(const void *a, const void *b)
 }
 
 /* Whether the stale Parts of upload ID are omitted. If so, sets *EXCEPT_BIT_OUT. */
-static bool find_upload(const struct ary_migrated *migrated, struct ary_store *store, uint64_t id,
+static bool find_upload(const struct ary_omitted *omitted, struct ary_store *store, uint64_t id,
 			uint32_t *except_bit_out)
 {
 	const struct upload wanted = {.id = id};
 	const struct upload *found = NULL;
 
-	if (migrated->uploads.size > 0)
-		found = bsearch(&wanted, migrated->uploads.data,
-				migrated->uploads.size / sizeof(wanted), sizeof(wanted),
+	if (omitted->uploads.size > 0)
+		found = bsearch(&wanted, omitted->uploads.data,
+				omitted->uploads.size / sizeof(wanted), sizeof(wanted),
 				compare_uploads);
 	if (found == NULL)
 		return ary_parts_is_omitted(&store->parts, id, except_bit_out);
@@ -54,52 +54,51 @@ static bool find_upload(const struct ary_migrated *migrated, struct ary_store *s
 }
 
 /* Whether the archive gets nothing at all for RECORD. If so, notes in WRITER what is missing. */
-static bool omit(struct ary_migrated *migrated, struct ary_archive_writer *writer,
+static bool omit(struct ary_omitted *omitted, struct ary_archive_writer *writer,
 		 const struct ary_record *record)
 {
 	uint32_t bit = ary_except_list_match(writer->store->options.history_except, record->key);
 
-	if (record->op == ARY_OP_PART ? !find_upload(migrated, writer->store, record->upload, &bit)
+	if (record->op == ARY_OP_PART ? !find_upload(omitted, writer->store, record->upload, &bit)
 				      : bit == 0)
 		return false;
 	if (record->batch > record->seq)
-		migrated->summary.batch_seq = record->seq;
+		omitted->summary.batch_seq = record->seq;
 	writer->omitted.except_bits |= bit;
-	writer->omitted.summary = migrated->summary;
+	writer->omitted.summary = omitted->summary;
 	return true;
 }
 
-/* Encodes the placeholder for SET into `migrated->line`. */
-static enum ary_status encode_placeholder(struct ary_migrated *migrated,
-					  const struct ary_record *set, struct ary_error *err)
+/* Encodes the placeholder for SET into `omitted->line`. */
+static enum ary_status encode_placeholder(struct ary_omitted *omitted, const struct ary_record *set,
+					  struct ary_error *err)
 {
 	const struct ary_record placeholder = ary_archive_placeholder(set);
 
-	migrated->line.size = 0;
-	return ary_record_encode(&placeholder, &migrated->line, err);
+	omitted->line.size = 0;
+	return ary_record_encode(&placeholder, &omitted->line, err);
 }
 
-enum ary_status ary_migrated_archive(struct ary_migrated *migrated,
-				     struct ary_archive_writer *writer,
-				     const struct ary_scan_line *line, struct ary_error *err)
+enum ary_status ary_omitted_archive(struct ary_omitted *omitted, struct ary_archive_writer *writer,
+				    const struct ary_scan_line *line, struct ary_error *err)
 {
 	const struct ary_record *record = line->record;
 
-	if (writer->is_wanted && omit(migrated, writer, record))
+	if (writer->is_wanted && omit(omitted, writer, record))
 		return ARY_OK;
 	if (!is_migrated_set(writer->store, record))
 		return ary_archive_writer_add(writer, line, err);
-	enum ary_status status = encode_placeholder(migrated, record, err);
-	const struct ary_scan_line placeholder = {.line = ary_buf_view(&migrated->line),
+	enum ary_status status = encode_placeholder(omitted, record, err);
+	const struct ary_scan_line placeholder = {.line = ary_buf_view(&omitted->line),
 						  .record = record};
 
 	return status == ARY_OK ? ary_archive_writer_add(writer, &placeholder, err) : status;
 }
 
-void ary_migrated_release(struct ary_migrated *migrated)
+void ary_omitted_release(struct ary_omitted *omitted)
 {
-	ary_buf_release(&migrated->uploads);
-	ary_buf_release(&migrated->line);
+	ary_buf_release(&omitted->uploads);
+	ary_buf_release(&omitted->line);
 }
 
 /* ---- The search before a merge ---- */
@@ -112,7 +111,7 @@ struct stale_part {
 struct search {
 	struct ary_store *store;
 	const struct ary_merge *merge;
-	struct ary_migrated *migrated;
+	struct ary_omitted *omitted;
 	uint64_t archived_bytes; /* of the lines that the archive will get */
 	/* no line with a lower seq is omitted; UINT64_MAX: none is */
 	uint64_t first_seq;
@@ -151,8 +150,8 @@ static enum ary_status count_change(struct search *search, const struct ary_hist
 	uint64_t purged_seq = 0;
 
 	if (is_migrated) {
-		status = encode_placeholder(search->migrated, line->record, err);
-		search->archived_bytes += search->migrated->line.size;
+		status = encode_placeholder(search->omitted, line->record, err);
+		search->archived_bytes += search->omitted->line.size;
 	} else if (!ary_merge_keeps(search->store, search->merge, line->record, &purged_seq)) {
 		search->archived_bytes += line->location.size;
 	}
@@ -175,7 +174,7 @@ static enum ary_status visit(void *context, const struct ary_history_line *line,
 	bool is_migrated = is_migrated_set(store, record);
 
 	if (record->large.count > 0 && (bit != 0 || is_migrated))
-		status = note(&search->migrated->uploads, &upload, sizeof(upload), err);
+		status = note(&search->omitted->uploads, &upload, sizeof(upload), err);
 	if (status != ARY_OK || !search->is_input || bit != 0)
 		return status;
 	return count_change(search, line, is_migrated, err);
@@ -215,7 +214,7 @@ static uint64_t count_omitted(const struct search *search)
 	uint32_t bit;
 
 	for (size_t i = 0; i < search->parts.size / sizeof(*parts); i++)
-		if (!find_upload(search->migrated, search->store, parts[i].upload, &bit))
+		if (!find_upload(search->omitted, search->store, parts[i].upload, &bit))
 			written += parts[i].bytes;
 	for (size_t i = 0; i < search->merge->count; i++)
 		bytes += atomic_load(&search->merge->inputs[i]->bytes);
@@ -269,10 +268,10 @@ static uint64_t find_abandoned(struct ary_store *store, const struct ary_merge *
 	return ary_parts_first_omitted(&store->parts, dropped_seq);
 }
 
-enum ary_status ary_migrated_find(struct ary_migrated *migrated, struct ary_store *store,
-				  const struct ary_merge *merge, struct ary_error *err)
+enum ary_status ary_omitted_find(struct ary_omitted *omitted, struct ary_store *store,
+				 const struct ary_merge *merge, struct ary_error *err)
 {
-	struct search search = {.store = store, .merge = merge, .migrated = migrated};
+	struct search search = {.store = store, .merge = merge, .omitted = omitted};
 	struct ary_history_files *files = NULL;
 	bool has_excepted = ary_except_list_text(store->options.history_except).size > 0;
 
@@ -286,13 +285,13 @@ enum ary_status ary_migrated_find(struct ary_migrated *migrated, struct ary_stor
 		ary_history_files_open(store, &store->compactor->pacer.stopped, &files, err);
 	if (status == ARY_OK)
 		status = read_segments(&search, files, err);
-	if (migrated->uploads.size > 0)
-		qsort(migrated->uploads.data, migrated->uploads.size / sizeof(struct upload),
+	if (omitted->uploads.size > 0)
+		qsort(omitted->uploads.data, omitted->uploads.size / sizeof(struct upload),
 		      sizeof(struct upload), compare_uploads);
 	if (status == ARY_OK)
-		migrated->bytes = count_omitted(&search);
+		omitted->bytes = count_omitted(&search);
 	if (status == ARY_OK && has_excepted)
-		status = summarize(files, &migrated->summary, err);
+		status = summarize(files, &omitted->summary, err);
 	ary_history_files_unref(files);
 	ary_buf_release(&search.parts);
 	if (status == ARY_SHUTDOWN)

@@ -14,33 +14,33 @@
  * A Part that neither source explains is archived.
  *
  * Threads: the compaction thread's. Memory: 16 bytes for each stale Part and omitted upload. */
-#ifndef ARY_STORE_COMPACTION_MIGRATED_H
-#define ARY_STORE_COMPACTION_MIGRATED_H
+#ifndef ARY_STORE_COMPACTION_OMITTED_H
+#define ARY_STORE_COMPACTION_OMITTED_H
 
 #include "store/archive/writer.h"
 #include "store/compaction/merge.h"
 
 /* The omitted lines in the inputs of one merge. All zero: none were found. */
-struct ary_migrated {
+struct ary_omitted {
 	uint64_t bytes;			     /* how much smaller the archive file is without them */
 	struct ary_buf uploads;		     /* private: the large values among them, sorted */
 	struct ary_buf line;		     /* private: the last placeholder */
 	struct ary_horizons_summary summary; /* private */
 };
 
-/* Fills MIGRATED, which must be all zero, for MERGE. Release it in any case. NO_MEMORY, BUSY,
+/* Fills OMITTED, which must be all zero, for MERGE. Release it in any case. NO_MEMORY, BUSY,
  * CANCELLED. An unreadable segment only ends the search, because the merge reports its inputs. */
-ARY_MUST_CHECK enum ary_status ary_migrated_find(struct ary_migrated *migrated,
-						 struct ary_store *store,
-						 const struct ary_merge *merge,
-						 struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_omitted_find(struct ary_omitted *omitted,
+						struct ary_store *store,
+						const struct ary_merge *merge,
+						struct ary_error *err);
 
 /* As ary_archive_writer_add, but omits what the archive does not need. */
-ARY_MUST_CHECK enum ary_status ary_migrated_archive(struct ary_migrated *migrated,
-						    struct ary_archive_writer *writer,
-						    const struct ary_scan_line *line,
-						    struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_omitted_archive(struct ary_omitted *omitted,
+						   struct ary_archive_writer *writer,
+						   const struct ary_scan_line *line,
+						   struct ary_error *err);
 
-void ary_migrated_release(struct ary_migrated *migrated);
+void ary_omitted_release(struct ary_omitted *omitted);
 
 #endif

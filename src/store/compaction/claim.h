@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: MIT */
+/* The disk space of one merge. A merge writes its segment and its archive file before it removes
+ * its inputs, so it claims room for both.
+ *
+ * If both do not fit, the merge is postponed: the stale lines are history in the log too. Only a
+ * merge whose space is needed makes history yield: first the oldest archive files, and then the
+ * lines that it drops.
+ *
+ * Threads: the compaction thread's. */
+#ifndef ARY_STORE_COMPACTION_CLAIM_H
+#define ARY_STORE_COMPACTION_CLAIM_H
+
+#include "store/archive/writer.h"
+#include "store/compaction/merge.h"
+
+/* Claims the room for MERGE, which writes ESTIMATE. Stops ARCHIVE if only the segment fits. After
+ * OK, the caller must call ary_claim_end.
+ * WOULD_BLOCK: the merge is postponed. NO_SPACE: the segment does not fit, even without history. */
+ARY_MUST_CHECK enum ary_status ary_claim_begin(struct ary_store *store,
+					       const struct ary_merge *merge,
+					       struct ary_archive_estimate estimate,
+					       struct ary_archive_writer *archive,
+					       struct ary_error *err);
+
+void ary_claim_end(struct ary_store *store);
+
+/* Fails with NO_SPACE, and says that a merge needs LACKING_BYTES more. */
+enum ary_status ary_claim_refuse(uint64_t lacking_bytes, struct ary_error *err);
+
+#endif

@@ -1,0 +1,244 @@
+/* SPDX-License-Identifier: MIT */
+#include "store/space/space.h"
+
+#include "base/alloc.h"
+#include "base/number.h"
+#include "store/space/space_private.h"
+
+/* How long the measured free space is cached. */
+static const uint64_t AGE_NS_MAX = 50000000;
+
+/* If the system cannot tell the free space, writes go on until one of them fails. */
+static const uint64_t UNKNOWN_BYTES = UINT64_C(1) << 60;
+
+/* A safety margin that is subtracted from the first reading of the free space, because some file
+ * systems count written bytes late. */
+static const uint64_t UNCOUNTED_BYTES_MAX = UINT64_C(1) << 30;
+
+/* How much free space the estimate may miss on a nearly full disk. */
+static const uint64_t MISSED_BYTES_MAX = 64 << 10;
+
+/* A segment may have this fraction of the capacity, and always SEGMENT_BYTES_MIN. */
+enum { SEGMENT_DIVISOR = 64 };
+static const uint64_t SEGMENT_BYTES_MIN = 1 << 20;
+
+/* The slack is this fraction of `disk_reserve_bytes`, and at most SLACK_BYTES_MAX. */
+enum { SLACK_DIVISOR = 32 };
+static const uint64_t SLACK_BYTES_MAX = 256 << 10;
+
+struct ary_space *ary_space_create(const struct ary_store_options *options)
+{
+	struct ary_space *space = ARY_NEW(struct ary_space);
+	space->capacity_bytes = UNKNOWN_BYTES;
+	space->reserve_bytes = options->disk_reserve_bytes;
+	return space;
+}
+
+/* ---- Sizes that follow the volume ---- */
+
+uint64_t ary_space_capacity_bytes(const struct ary_store *store)
+{
+	return store->space->capacity_bytes;
+}
+
+uint64_t ary_space_segment_bytes(const struct ary_store *store)
+{
+	return ary_max_u64(store->space->capacity_bytes / SEGMENT_DIVISOR, SEGMENT_BYTES_MIN);
+}
+
+/* The group that fills a segment exceeds the segment's size, and grows when it is encoded. */
+static uint64_t sealed_bytes_max(const struct ary_store *store)
+{
+	return ary_space_segment_bytes(store) + 2 * store->options.batch_bytes_max;
+}
+
+bool ary_space_is_oversized(const struct ary_store *store, uint64_t kept_bytes)
+{
+	return kept_bytes > sealed_bytes_max(store);
+}
+
+uint64_t ary_space_slack_bytes(const struct ary_store *store)
+{
+	return ary_min_u64(store->options.disk_reserve_bytes / SLACK_DIVISOR, SLACK_BYTES_MAX);
+}
+
+uint64_t ary_space_merge_reserve_after(const struct ary_store *store, uint64_t more)
+{
+	const struct ary_store_options *options = &store->options;
+	const struct ary_segment_entry *active = store->committer.active;
+	/* A cache leaves room for its merges by itself (store/cache/admission.c). */
+	if (options->disk_reserve_bytes == 0 || options->cache_bytes > 0)
+		return 0;
+	uint64_t full_bytes = ary_min_u64(ary_space_segment_bytes(store), options->rotate_bytes);
+	uint64_t active_bytes = active == NULL ? 0 : atomic_load(&active->bytes);
+	uint64_t bytes = ary_max_u64(store->space->largest_bytes,
+				     ary_min_u64(active_bytes + more, full_bytes));
+	return ary_min_u64(bytes, sealed_bytes_max(store)) + 2 * ary_space_slack_bytes(store);
+}
+
+uint64_t ary_space_reserve_after(const struct ary_store *store, uint64_t more)
+{
+	uint64_t bytes_min = store->options.disk_reserve_bytes;
+	uint64_t merge_bytes = ary_space_merge_reserve_after(store, more);
+	uint64_t delete_bytes = ary_max_u64(merge_bytes, bytes_min) / 2;
+	return ary_max_u64(bytes_min, merge_bytes + delete_bytes);
+}
+
+uint64_t ary_space_reserve_bytes(const struct ary_store *store)
+{
+	return atomic_load(&store->space->reserve_bytes);
+}
+
+static uint64_t usable(const struct ary_store *store, uint64_t free_bytes)
+{
+	return ary_less_u64(free_bytes, ary_space_reserve_after(store, 0));
+}
+
+uint64_t ary_space_usable_bytes(const struct ary_store *store)
+{
+	return usable(store, store->space->free_bytes);
+}
+
+uint64_t ary_space_mergeable_bytes(const struct ary_store *store)
+{
+	uint64_t free_bytes = store->space->free_bytes;
+	return free_bytes - ary_min_u64(ary_space_slack_bytes(store), free_bytes / 2);
+}
+
+/* ---- Measuring ---- */
+
+/* Some file systems (btrfs) count written bytes late, and so report too much free space. Writes
+ * would then fill the reserve, and on a completely full disk neither deletes nor compaction work.
+ * An exact count is slow, so `exact_bytes` serves as an estimate.
+ *
+ * Returns whether that estimate is good enough, given the FREE_BYTES that the file system reports.
+ * It is not if it leaves less than half as much usable space as FREE_BYTES does. Nor if FREE_BYTES
+ * has room for one group, but the estimate has not. From there on the estimate must stay close to
+ * FREE_BYTES, because a follower replicates into the reserve, and stops when the estimate says that
+ * it is used up. */
+static bool is_estimate_good(const struct ary_store *store, uint64_t free_bytes)
+{
+	uint64_t left = store->space->exact_bytes;
+	uint64_t more = store->options.batch_bytes_max;
+	uint64_t usable_bytes = usable(store, free_bytes);
+	bool is_too_little = usable(store, left) < more &&
+			     (usable_bytes >= more || free_bytes > left + MISSED_BYTES_MAX);
+	return usable(store, left) >= usable_bytes / 2 && !is_too_little;
+}
+
+enum precision {
+	ESTIMATED,
+	NOT_TOO_LOW, /* counts exactly if the estimate is below what the file system reports */
+	EXACT,
+};
+
+/* Returns the real free space, given the FREE_BYTES that the file system reports. */
+static uint64_t correct(struct ary_store *store, uint64_t free_bytes, enum precision precision)
+{
+	struct ary_space *space = store->space;
+	uint64_t total_bytes;
+	if (space->checked_ns == 0)
+		space->exact_bytes = ary_less_u64(free_bytes, UNCOUNTED_BYTES_MAX);
+	if ((precision == ESTIMATED && is_estimate_good(store, free_bytes)) ||
+	    (precision == NOT_TOO_LOW && space->exact_bytes >= free_bytes))
+		return ary_min_u64(space->exact_bytes, free_bytes);
+	if (ary_dir_space_exact(store->dir, &free_bytes, &total_bytes, NULL) == ARY_OK)
+		space->exact_bytes = free_bytes;
+	return free_bytes;
+}
+
+static uint64_t find_largest(const struct ary_segment_table *table)
+{
+	uint64_t bytes = 0;
+	for (size_t i = 0; i < table->count; i++)
+		bytes = ary_max_u64(bytes, atomic_load(&table->ordered[i]->bytes));
+	return bytes;
+}
+
+static void measure(struct ary_store *store, enum precision precision)
+{
+	struct ary_space *space = store->space;
+	uint64_t reported_bytes = UNKNOWN_BYTES;
+	uint64_t free_bytes = UNKNOWN_BYTES;
+	if (ary_dir_space(store->dir, &reported_bytes, &space->total_bytes, NULL) == ARY_OK)
+		free_bytes = ary_min_u64(correct(store, reported_bytes, precision), UNKNOWN_BYTES);
+	/* A loss of free space up to the claim is put down to the merge. */
+	space->free_bytes = ary_max_u64(free_bytes, ary_min_u64(space->free_bytes,
+								free_bytes + space->claimed_bytes));
+	if (space->claimed_bytes == 0)
+		space->capacity_bytes = ary_min_u64(reported_bytes, UNKNOWN_BYTES) +
+					atomic_load(&store->segments.bytes) +
+					atomic_load(&store->archived_bytes);
+	space->largest_bytes = find_largest(&store->segments);
+	space->checked_ns = ary_monotonic_ns(store->options.env);
+	space->knows_obtainable = false;
+	atomic_store(&space->reserve_bytes, ary_space_reserve_after(store, 0));
+}
+
+void ary_space_measure(struct ary_store *store)
+{
+	measure(store, NOT_TOO_LOW);
+}
+
+void ary_space_recount(struct ary_store *store)
+{
+	measure(store, EXACT);
+}
+
+void ary_space_refresh(struct ary_store *store, uint64_t now_ns)
+{
+	struct ary_space *space = store->space;
+	space->knows_obtainable = false;
+	if (space->checked_ns == 0 || now_ns > space->checked_ns + AGE_NS_MAX)
+		measure(store, ESTIMATED);
+}
+
+void ary_space_note_appended(struct ary_store *store, uint64_t bytes)
+{
+	struct ary_space *space = store->space;
+	space->free_bytes = ary_less_u64(space->free_bytes, bytes);
+	space->exact_bytes = ary_less_u64(space->exact_bytes, bytes);
+	space->largest_bytes = ary_max_u64(space->largest_bytes,
+					   ary_segment_bytes(store->committer.active->segment));
+}
+
+/* ---- Merges ---- */
+
+void ary_space_claim(struct ary_store *store, uint64_t bytes, uint64_t gain_bytes)
+{
+	store->space->gain_bytes = gain_bytes;
+	store->space->claimed_bytes = bytes;
+}
+
+void ary_space_end_claim(struct ary_store *store)
+{
+	struct ary_space *space = store->space;
+	space->claimed_bytes = 0;
+	space->gain_bytes = 0;
+	space->stalled_ns = 0;
+	space->retry_ns = 0;
+	measure(store, NOT_TOO_LOW);
+}
+
+void ary_space_note_omitted(struct ary_store *store, uint64_t stale_bytes, uint64_t omitted_bytes)
+{
+	struct ary_space *space = store->space;
+	if (space->stale_bytes > space->capacity_bytes / 4) {
+		space->stale_bytes /= 2;
+		space->omitted_bytes /= 2;
+	}
+	space->stale_bytes += stale_bytes;
+	space->omitted_bytes += omitted_bytes;
+}
+
+uint64_t ary_space_omittable_bytes(const struct ary_store *store)
+{
+	const struct ary_space *space = store->space;
+	if (space->omitted_bytes == 0)
+		return 0;
+	uint64_t percent = space->omitted_bytes / (space->stale_bytes / 100 + 1);
+	uint64_t bytes = ary_less_u64(atomic_load(&store->segments.bytes) +
+					      atomic_load(&store->segments.replaced_bytes),
+				      atomic_load(&store->segments.live_bytes));
+	return bytes / 100 * percent;
+}

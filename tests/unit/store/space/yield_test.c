@@ -1,0 +1,207 @@
+/* SPDX-License-Identifier: MIT */
+/* Promise: history yields only when its space is needed, oldest first, and only if that helps. */
+/* Tier: tsan */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/diag.h"
+#include "lib/sim/thread_use.h"
+#include "lib/store/compaction.h"
+#include "lib/store/volume.h"
+#include "lib/test.h"
+#include "store/history/history.h"
+
+enum { KIB = 1024, VOLUME_BYTES = 1024 * KIB, VALUE_BYTES = 1000, NOTES_MAX = 8000 };
+
+static struct volume volume;
+static struct volume_change notes[NOTES_MAX];
+static size_t note_count;
+
+static void begin(uint64_t bytes)
+{
+	ary_diag_set_level(ARY_DIAG_ERROR);
+	volume_init(&volume, bytes);
+	volume.sim.disk.always_durable = true;
+	volume_reopen(&volume);
+	note_count = 0;
+}
+
+static int teardown(void **state)
+{
+	(void)state;
+	volume_release(&volume);
+	return 0;
+}
+
+EACH(NULL, teardown);
+
+static enum ary_status set(const char *key, uint64_t size)
+{
+	return volume_write(&volume, &(struct volume_change){.key = key, .size = size});
+}
+
+/* Writes notes until the volume is PERCENT full, or refuses them. Returns the last seq. */
+static uint64_t fill(uint64_t percent)
+{
+	static char keys[NOTES_MAX][32];
+
+	while (sim_env_free_bytes(&volume.sim) > volume.sim.volume_bytes * (100 - percent) / 100) {
+		snprintf(keys[note_count], sizeof(keys[0]), "notes/%zu", note_count);
+		notes[note_count] =
+			(struct volume_change){.key = keys[note_count], .size = VALUE_BYTES};
+		if (volume_write(&volume, &notes[note_count]) != ARY_OK)
+			break;
+		note_count++;
+	}
+	return notes[note_count - 1].seq;
+}
+
+static void compact(void)
+{
+	assert_int_equal(compaction_run(volume.store, false).status, ARY_OK);
+}
+
+/* Sets each note whose number STEP divides to SIZE bytes. */
+static void set_notes(size_t step, uint64_t size)
+{
+	for (size_t i = 0; i < note_count; i += step)
+		assert_int_equal(set(notes[i].key, size), ARY_OK);
+}
+
+static void expect_whole_history(uint64_t seq)
+{
+	assert_int_equal(volume_stats(&volume).history_since, 0);
+	assert_true(volume_remembers(&volume, &notes[0], seq));
+}
+
+TEST(deletes_on_a_nearly_full_volume_can_be_undone)
+{
+	begin(VOLUME_BYTES);
+	uint64_t before = fill(88);
+	set_notes(2, 0);
+	compact();
+	assert_int_equal(set("later", 10), ARY_OK);
+	compact();
+	volume_reopen(&volume);
+	expect_whole_history(before);
+	assert_true(volume_stats(&volume).history_bytes > VOLUME_BYTES / 3);
+	set_notes(2, VALUE_BYTES);
+}
+
+TEST(own_writes_leave_a_tenth_free_and_the_newest_history)
+{
+	struct volume_change versions[1500];
+
+	begin(VOLUME_BYTES);
+	for (uint32_t i = 0; i < 1500; i++) {
+		versions[i] = (struct volume_change){.key = "busy", .seed = i, .size = VALUE_BYTES};
+		assert_int_equal(volume_write(&volume, &versions[i]), ARY_OK);
+		if (i % 25 > 0)
+			continue;
+		compact();
+		assert_true(sim_env_free_bytes(&volume.sim) > VOLUME_BYTES * 9 / 100);
+	}
+	assert_false(volume_remembers(&volume, &versions[0], versions[0].seq));
+	assert_true(volume_remembers(&volume, &versions[1000], versions[1000].seq));
+}
+
+TEST(another_program_costs_no_history_while_writes_fit)
+{
+	begin(VOLUME_BYTES);
+	uint64_t before = fill(30);
+	set_notes(1, 0);
+	compact();
+	volume_leave_free(&volume, VOLUME_BYTES * 7 / 100);
+	assert_int_equal(set("later", 10), ARY_OK);
+	compact();
+	expect_whole_history(before);
+}
+
+TEST(history_that_is_too_small_to_help_stays)
+{
+	begin(VOLUME_BYTES);
+	uint64_t before = fill(1);
+	set_notes(2, 0);
+	compact();
+	volume_leave_free(&volume, UINT64_C(2) * KIB);
+	assert_int_equal(set("refused", 10), ARY_NO_SPACE);
+	assert_int_equal(set(notes[1].key, 0), ARY_OK);
+	(void)compaction_run(volume.store, false);
+	expect_whole_history(before);
+}
+
+TEST(announced_upload_that_cannot_fit_changes_nothing)
+{
+	struct volume_change film = {.key = "film", .size = VOLUME_BYTES, .is_announced = true};
+
+	begin(VOLUME_BYTES);
+	uint64_t before = fill(60);
+	set_notes(1, 0);
+	compact();
+	uint64_t groups = volume_stats(&volume).groups;
+	assert_int_equal(volume_write(&volume, &film), ARY_NO_SPACE);
+	assert_int_equal(volume_stats(&volume).groups, groups);
+	assert_false(volume_stats(&volume).disk_full);
+	expect_whole_history(before);
+	film.size = VOLUME_BYTES / 2;
+	assert_int_equal(volume_write(&volume, &film), ARY_OK);
+}
+
+TEST(reader_of_the_segments_postpones_merges_and_costs_no_history)
+{
+	struct ary_history *reader;
+
+	begin(VOLUME_BYTES);
+	uint64_t before = fill(70);
+	assert_int_equal(ary_history_open(volume.store, NULL, &reader, NULL), ARY_OK);
+	set_notes(2, 0);
+	compact();
+	assert_int_equal(set("later", 10), ARY_OK);
+	ary_history_close(reader);
+	assert_true(volume_stats(&volume).stale_bytes > VOLUME_BYTES / 10);
+	expect_whole_history(before);
+	set_notes(2, VALUE_BYTES);
+}
+
+TEST(writes_wait_for_stale_bytes_that_are_worth_no_automatic_merge)
+{
+	begin(VOLUME_BYTES);
+	(void)fill(100);
+	set_notes(20, 0);
+	set_notes(40, VALUE_BYTES);
+}
+
+/* Compaction starts only when the busy key has filled the volume. */
+TEST(excepted_writes_that_outrun_compaction_cost_no_history)
+{
+	begin(VOLUME_BYTES);
+	volume.options.history_except = "busy";
+	volume.options.compact_stale_bytes = VOLUME_BYTES;
+	volume_reopen(&volume);
+	uint64_t before = fill(20);
+	set_notes(2, 0);
+	for (int i = 0; i < 2500; i++) {
+		assert_int_equal(set("busy", VALUE_BYTES), ARY_OK);
+		if (i == 200)
+			compact();
+	}
+	expect_whole_history(before);
+}
+
+/* The volume was larger when the segment was written. */
+TEST(oversized_segment_names_the_bytes_that_lead_out)
+{
+	begin(UINT64_C(400) * VOLUME_BYTES);
+	(void)fill(1);
+	volume_leave_free(&volume, UINT64_C(200) * KIB);
+	set_notes(4, 0);
+	const struct ary_compaction_report report = compaction_run(volume.store, false);
+	assert_int_equal(report.status, ARY_NO_SPACE);
+	assert_non_null(strstr(report.error.text, "; free "));
+	uint64_t bytes = strtoull(strstr(report.error.text, "; free ") + 7, NULL, 10);
+	assert_in_range(bytes, 3 * VOLUME_BYTES, 4 * VOLUME_BYTES);
+	volume_set_foreign(&volume, volume.sim.foreign_bytes - bytes);
+	compact();
+	assert_true(volume_stats(&volume).stale_bytes < KIB);
+}
