@@ -4,23 +4,26 @@
 #include "base/number.h"
 #include "store/space/space_private.h"
 
-static uint64_t missing_bytes(uint64_t free_bytes, uint64_t total_bytes)
+/* Returns how much to keep free, if FREE_BYTES are free now. 0: history cannot help. */
+static uint64_t find_goal(const struct ary_store *store, uint64_t free_bytes)
 {
-	return ary_less_u64(total_bytes / ARY_HEADROOM_DIVISOR, free_bytes);
+	uint64_t reachable_bytes = free_bytes + atomic_load(&store->archived_bytes);
+	uint64_t bytes = store->space->total_bytes / ARY_HEADROOM_DIVISOR;
+	if (bytes > reachable_bytes)
+		bytes = store->space->capacity_bytes / ARY_HEADROOM_DIVISOR;
+	return bytes > reachable_bytes ? 0 : bytes;
 }
 
 void ary_headroom_note_values(struct ary_store *store, uint64_t bytes)
 {
 	struct ary_space *space = store->space;
-	uint64_t missing = missing_bytes(space->free_bytes + ary_space_omittable_bytes(store),
-					 space->total_bytes);
-	/* What the archive cannot pay now is forgiven. Otherwise the history of a later accident
-	 * would pay for the values that had filled the volume before. */
-	uint64_t debt_max = ary_min_u64(missing, atomic_load(&store->archived_bytes));
-	uint64_t debt = ary_min_u64(atomic_load(&space->debt_bytes) + 2 * bytes, debt_max);
+	uint64_t free_bytes = space->free_bytes + ary_space_omittable_bytes(store);
+	uint64_t goal_bytes = find_goal(store, free_bytes);
+	uint64_t missing = ary_less_u64(goal_bytes, free_bytes);
+	uint64_t debt = ary_min_u64(atomic_load(&space->debt_bytes) + 2 * bytes, missing);
 	atomic_store_explicit(&space->debt_bytes, debt, memory_order_relaxed);
 	if (debt > 0 && debt >= ary_min_u64(missing, ary_space_segment_bytes(store)) &&
-	    !atomic_exchange(&space->is_debt_due, true))
+	    atomic_exchange(&space->due_goal_bytes, goal_bytes) == 0)
 		store->callbacks.wake_compactor(store);
 }
 
@@ -29,9 +32,10 @@ uint64_t ary_headroom_take_debt(struct ary_store *store)
 {
 	uint64_t free_bytes;
 	uint64_t total_bytes;
-	if (!atomic_exchange(&store->space->is_debt_due, false) ||
+	uint64_t goal_bytes = atomic_exchange(&store->space->due_goal_bytes, 0);
+	if (goal_bytes == 0 ||
 	    ary_dir_space_exact(store->dir, &free_bytes, &total_bytes, NULL) != ARY_OK)
 		return 0;
 	return ary_min_u64(atomic_exchange(&store->space->debt_bytes, 0),
-			   missing_bytes(free_bytes, total_bytes));
+			   ary_less_u64(goal_bytes, free_bytes));
 }

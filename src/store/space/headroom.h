@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Headroom: history yields to keep a tenth of the volume free while the store's own values fill it.
+ * If other programs put that out of reach, a tenth of the capacity (space.h) is kept instead.
  *
  * Each value that is written while less is free adds twice its size to a *debt*, so the free space
  * returns to the tenth. The archive pays once the debt covers all that is missing, or has the size

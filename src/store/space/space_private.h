@@ -36,7 +36,7 @@ struct ary_space {
 
 	/* ---- headroom.c ---- */
 	_Atomic uint64_t debt_bytes;
-	_Atomic bool is_debt_due;
+	_Atomic uint64_t due_goal_bytes; /* the free space to keep; 0: the debt is not due */
 };
 
 /* Returns the free space that even a merge leaves, for Seals and the file system's own needs. */

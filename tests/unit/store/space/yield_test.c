@@ -89,11 +89,11 @@ TEST(deletes_on_a_nearly_full_volume_can_be_undone)
 	set_notes(2, VALUE_BYTES);
 }
 
-TEST(own_writes_leave_a_tenth_free_and_the_newest_history)
+/* Writes one key until it has filled the store's capacity of VOLUME_BYTES twice. */
+static void expect_headroom_and_newest_history(void)
 {
 	struct volume_change versions[1500];
 
-	begin(VOLUME_BYTES);
 	for (uint32_t i = 0; i < 1500; i++) {
 		versions[i] = (struct volume_change){.key = "busy", .seed = i, .size = VALUE_BYTES};
 		assert_int_equal(volume_write(&volume, &versions[i]), ARY_OK);
@@ -104,6 +104,23 @@ TEST(own_writes_leave_a_tenth_free_and_the_newest_history)
 	}
 	assert_false(volume_remembers(&volume, &versions[0], versions[0].seq));
 	assert_true(volume_remembers(&volume, &versions[1000], versions[1000].seq));
+}
+
+TEST(own_writes_leave_a_tenth_free_and_the_newest_history)
+{
+	begin(VOLUME_BYTES);
+	expect_headroom_and_newest_history();
+}
+
+TEST(volume_that_others_have_filled_keeps_a_tenth_of_the_capacity_free)
+{
+	begin(VOLUME_BYTES);
+	assert_int_equal(ary_store_close(volume.store, NULL), ARY_OK);
+	volume.store = NULL;
+	volume.sim.volume_bytes *= 20;
+	volume_leave_free(&volume, VOLUME_BYTES);
+	volume_reopen(&volume);
+	expect_headroom_and_newest_history();
 }
 
 TEST(another_program_costs_no_history_while_writes_fit)
