@@ -46,11 +46,21 @@ static bool is_needed(struct ary_store *store, const struct claim *claim)
 	       ary_space_is_oversized(store, claim->estimate.kept_bytes);
 }
 
+static uint64_t count_stale(const struct claim *claim)
+{
+	uint64_t bytes = 0;
+	for (size_t i = 0; i < claim->merge->count; i++)
+		bytes += atomic_load(&claim->merge->inputs[i]->bytes);
+	return ary_less_u64(bytes, claim->estimate.kept_bytes);
+}
+
 static bool should_postpone(struct ary_store *store, const struct claim *claim, uint64_t bytes)
 {
 	if (is_needed(store, claim))
 		return false;
-	if (claim->archive->is_archiving && is_being_read(claim->merge))
+	bool frees_little = claim->archive->is_archiving &&
+			    claim->estimate.dropped_bytes > count_stale(claim) / 2;
+	if (frees_little && is_being_read(claim->merge))
 		return bytes + ary_space_capacity_bytes(store) / ARY_HEADROOM_DIVISOR >
 		       ary_space_usable_bytes(store);
 	return bytes > ary_space_mergeable_bytes(store);
@@ -58,10 +68,7 @@ static bool should_postpone(struct ary_store *store, const struct claim *claim, 
 
 static void grant(struct ary_store *store, const struct claim *claim, uint64_t bytes)
 {
-	uint64_t input_bytes = 0;
-	for (size_t i = 0; i < claim->merge->count; i++)
-		input_bytes += atomic_load(&claim->merge->inputs[i]->bytes);
-	uint64_t stale_bytes = ary_less_u64(input_bytes, claim->estimate.kept_bytes);
+	uint64_t stale_bytes = count_stale(claim);
 	/* A merge that loses lines also makes the whole archive useless. */
 	uint64_t lost_bytes = claim->archive->is_archiving ? 0 : ary_archive_count_bytes(store);
 	ary_space_claim(store, bytes, stale_bytes + lost_bytes);

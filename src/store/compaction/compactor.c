@@ -30,7 +30,8 @@ uint64_t ary_compactor_retain_ms(struct ary_store *store, enum ary_compaction_ef
 {
 	uint64_t retention_ms = store->options.tombstone_ms;
 	if (retention_ms == 0 || effort == ARY_EFFORT_FULL || atomic_load(&store->disk_full) ||
-	    atomic_load(&store->compactor->lacks_room))
+	    atomic_load(&store->compactor->lacks_room) ||
+	    atomic_load(&store->compactor->purges_tombstones))
 		return UINT64_MAX;
 	uint64_t now_ms = ary_wall_ms(store->options.env);
 	return now_ms - ary_min_u64(now_ms, retention_ms);
@@ -128,13 +129,13 @@ static void note_blocks(struct ary_store *store)
 void ary_compactor_consider(struct ary_store *store)
 {
 	note_blocks(store);
-	if (ary_trigger_is_due(store, false))
+	if (ary_trigger_is_due(store))
 		(void)request_run(store, ARY_EFFORT_AUTOMATIC);
 }
 
 bool ary_compactor_hasten(struct ary_store *store)
 {
-	if (ary_trigger_is_due(store, true))
+	if (ary_trigger_hasten(store))
 		(void)request_run(store, ARY_EFFORT_AUTOMATIC);
 	return ary_trigger_is_running(store);
 }

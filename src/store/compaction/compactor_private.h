@@ -27,6 +27,10 @@ struct ary_compactor {
 	uint64_t replicated_seq;
 	/* After an urgent run in vain, no write stalls before this time. Commit thread only. */
 	uint64_t futile_until_ns;
+	/* See ary_trigger_hasten. Only the commit thread changes these. */
+	bool is_hastened;	   /* the current run */
+	bool was_hastened_in_vain; /* the last run */
+	_Atomic bool purges_tombstones;
 	struct ary_mutex lock; /* guards all fields below, except the atomic counters */
 	struct ary_cond work;  /* signalled when a run begins, and to end the thread */
 	struct ary_compaction_request *waiting; /* requests for the current or the next run */

@@ -4,6 +4,7 @@
 #include "base/number.h"
 #include "store/compaction/catch_up.h"
 #include "store/compaction/compactor_private.h"
+#include "store/datadir/except_list.h"
 #include "store/space/room.h"
 
 /* A compaction starts when half of the log or 1/CAPACITY_DIVISOR of the capacity is stale, but only
@@ -85,7 +86,7 @@ uint64_t ary_trigger_count_reclaimable(struct ary_store *store)
 							    : 0;
 }
 
-bool ary_trigger_is_due(struct ary_store *store, bool is_hastened)
+bool ary_trigger_is_due(struct ary_store *store)
 {
 	if (!is_enabled(store))
 		return false;
@@ -94,7 +95,7 @@ bool ary_trigger_is_due(struct ary_store *store, bool is_hastened)
 	    ary_trigger_count_reclaimable(store) >= lacking_bytes)
 		return true;
 	uint64_t stale_bytes = count_stale_bytes(store);
-	if (!(is_hastened || is_stale_enough(store, stale_bytes)) || is_quiet(store, stale_bytes) ||
+	if (!is_stale_enough(store, stale_bytes) || is_quiet(store, stale_bytes) ||
 	    ary_trigger_is_running(store) || backs_off(store, false))
 		return false;
 	if (ary_compaction_run_is_worthwhile(store))
@@ -104,12 +105,31 @@ bool ary_trigger_is_due(struct ary_store *store, bool is_hastened)
 	return false;
 }
 
+bool ary_trigger_hasten(struct ary_store *store)
+{
+	struct ary_compactor *compactor = store->compactor;
+	if (!is_enabled(store) || ary_trigger_is_running(store) || backs_off(store, false) ||
+	    compactor->was_hastened_in_vain)
+		return false;
+	compactor->is_hastened = ary_compaction_run_is_worthwhile(store);
+	if (compactor->is_hastened || ary_except_list_text(store->options.history_except).size == 0)
+		return compactor->is_hastened;
+	atomic_store(&compactor->purges_tombstones, true);
+	compactor->is_hastened = ary_compaction_run_is_worthwhile(store);
+	atomic_store(&compactor->purges_tombstones, compactor->is_hastened);
+	return compactor->is_hastened;
+}
+
 void ary_trigger_note_outcome(struct ary_store *store, const struct ary_compaction_outcome *outcome)
 {
+	struct ary_compactor *compactor = store->compactor;
+	compactor->was_hastened_in_vain = compactor->is_hastened && !outcome->has_shrunk;
+	compactor->is_hastened = false;
+	atomic_store(&compactor->purges_tombstones, false);
 	bool is_futile = outcome->was_urgent && !outcome->has_shrunk &&
 			 outcome->postponed_segments == 0;
-	store->compactor->futile_until_ns =
-		is_futile ? ary_monotonic_ns(store->options.env) + RETRY_NS : 0;
+	compactor->futile_until_ns = is_futile ? ary_monotonic_ns(store->options.env) + RETRY_NS
+					       : 0;
 	/* Otherwise the next run would start at once, and again merge nothing. */
 	store->committer.quiet_stale_bytes = outcome->has_tried ? 0 : count_stale_bytes(store);
 	if (!outcome->has_tried)

@@ -10,8 +10,12 @@
 
 bool ary_trigger_is_running(struct ary_store *store);
 
-/* Whether a run should begin now. IS_HASTENED: any segment that is worth a merge is enough. */
-bool ary_trigger_is_due(struct ary_store *store, bool is_hastened);
+/* Whether a run should begin now. */
+bool ary_trigger_is_due(struct ary_store *store);
+
+/* Whether a run must begin now, because history would yield otherwise. Any segment that is worth a
+ * merge is enough. Without one, a store with excepted keys gives up its tombstones. */
+bool ary_trigger_hasten(struct ary_store *store);
 
 /* Returns how many bytes automatic compaction would free if a write stalled now. */
 uint64_t ary_trigger_count_reclaimable(struct ary_store *store);

@@ -211,7 +211,8 @@ enum ary_status ary_room_check_upload(struct ary_store *store, uint64_t bytes,
 	if (is_obtainable(store, bytes + reserve_bytes))
 		return ARY_OK;
 	return ary_fail(err, ARY_NO_SPACE,
-			"the value needs %" PRIu64 " more bytes than the disk has room for",
+			"the value needs at least %" PRIu64
+			" more bytes than the disk has room for",
 			lack_of(store, bytes + reserve_bytes) - store->space->obtainable_bytes);
 }
 

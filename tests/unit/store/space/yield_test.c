@@ -206,6 +206,39 @@ TEST(excepted_writes_that_outrun_compaction_cost_no_history)
 	expect_whole_history(before);
 }
 
+TEST(tombstones_of_excepted_keys_go_before_history)
+{
+	char key[256];
+
+	begin(VOLUME_BYTES);
+	volume.options.history_except = "busy";
+	volume_reopen(&volume);
+	uint64_t before = fill(60);
+	set_notes(8, 0);
+	for (int i = 0; i < 2000; i++) {
+		snprintf(key, sizeof(key), "busy/%0200d", i);
+		assert_int_equal(set(key, 1), ARY_OK);
+		assert_int_equal(set(key, 0), ARY_OK);
+	}
+	expect_whole_history(before);
+}
+
+TEST(reader_postpones_no_merge_that_frees_space)
+{
+	struct ary_history *reader;
+
+	begin(VOLUME_BYTES);
+	volume.options.history_except = "notes/";
+	volume_reopen(&volume);
+	(void)fill(88);
+	assert_int_equal(ary_history_open(volume.store, NULL, &reader, NULL), ARY_OK);
+	note_count /= 8;
+	set_notes(1, 0);
+	compact();
+	ary_history_close(reader);
+	assert_true(volume_stats(&volume).stale_bytes < VOLUME_BYTES / 20);
+}
+
 /* The volume was larger when the segment was written. */
 TEST(oversized_segment_names_the_bytes_that_lead_out)
 {
