@@ -25,7 +25,7 @@ KINDS = (changes_test.Beginning, keys_test.Keys, changes_test.Changes, locks_tes
 NOT_ABOUT_KEYS = {
     "/", "/aryavarth.js", "/browse", "/cluster", "/compact", "/docs", "/healthz", "/livez",
     "/metrics", "/openapi.json", "/openapi.yaml", "/places", "/problems", "/problems/{slug}",
-    "/readyz", "/stats", "/style.css", "/whoami", "move"}
+    "/readyz", "/stats", "/style.css", "/whoami", "move", "restoring"}
 # These paths have the same handlers, so a parameter counts for both.
 SAME_PATH = {"/keys-b64/{key64}": "/keys/{key}"}
 
