@@ -222,7 +222,10 @@ void ary_cluster_advance_replicated_seq(struct ary_cluster *cluster)
 			continue;
 		struct ary_cluster_member member = {.seq = 0};
 		add_progress_locked(cluster, peer, &member);
-		seq = ary_min_u64(seq, member.seq);
+		/* A full member may never reach the deletes that would make room for it. Its way
+		 * out is a copy of the compacted store. */
+		if (!member.is_full)
+			seq = ary_min_u64(seq, member.seq);
 	}
 	ary_mutex_unlock(&cluster->lock);
 	if (seq > ary_raft_log_replicated_seq(store))

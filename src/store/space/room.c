@@ -157,6 +157,7 @@ bool ary_room_make_for_entries(struct ary_store *store, uint64_t bytes)
 {
 	ary_space_refresh(store, now_ns(store));
 	enum ary_status status = make(store, bytes, FOLLOWER_MARGIN_BYTES, NULL);
+	store->space->refused_bytes = status == ARY_NO_SPACE ? bytes : 0;
 	if (status == ARY_NO_SPACE)
 		ary_room_set_disk_full(store);
 	return status == ARY_OK;
@@ -241,7 +242,8 @@ bool ary_room_is_left(struct ary_store *store)
 {
 	bool is_follower = atomic_load(&store->is_follower);
 	ary_space_refresh(store, now_ns(store));
-	if (is_follower ? is_obtainable(store, FOLLOWER_MARGIN_BYTES) : admits(store, SHORT_BYTES))
+	if (is_follower ? is_obtainable(store, store->space->refused_bytes + FOLLOWER_MARGIN_BYTES)
+			: admits(store, SHORT_BYTES))
 		return is_follower || !atomic_load(&store->disk_full);
 	ary_room_set_disk_full(store);
 	return false;

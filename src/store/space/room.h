@@ -50,7 +50,8 @@ uint64_t ary_room_lacking_bytes(struct ary_store *store);
 /* Lets stalled writes try again, because a compaction has ended. */
 void ary_room_note_compacted(struct ary_store *store);
 
-/* Whether a short value could be written now. If not, marks the disk as full. */
+/* Whether a short value could be written now; on a follower, the entries that it has refused. If
+ * not, marks the disk as full. */
 bool ary_room_is_left(struct ary_store *store);
 
 /* Marks the disk as full, because a write was refused for lack of space, or would be. */

@@ -26,10 +26,11 @@ struct ary_space {
 	uint64_t omitted_bytes;
 
 	/* ---- room.c ---- */
-	uint64_t wanted_bytes; /* the free space that a stalled write waits for; or 0 */
-	uint64_t stalled_ns;   /* since when writes stall although no merge has ended; or 0 */
-	uint64_t retry_ns;     /* when a stalled group is tried again */
-	uint64_t probe_ns;     /* a full disk is not checked again before this time */
+	uint64_t wanted_bytes;	/* the free space that a stalled write waits for; or 0 */
+	uint64_t refused_bytes; /* of the leader's last entries, if they did not fit; or 0 */
+	uint64_t stalled_ns;	/* since when writes stall although no merge has ended; or 0 */
+	uint64_t retry_ns;	/* when a stalled group is tried again */
+	uint64_t probe_ns;	/* a full disk is not checked again before this time */
 	/* what history and compaction could free, as of the last refresh, if `knows_obtainable` */
 	uint64_t obtainable_bytes;
 	bool knows_obtainable;
