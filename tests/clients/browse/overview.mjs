@@ -95,10 +95,9 @@ await check('overview: the charts have the scale of their axes', () =>
     steps[15] = {reads: 500, writes: 250, errors: 250, p50_us: 1000, p99_us: 4000}
     steps[59] = {...step, reads: 400} // This step is 2 seconds old.
     const traffic = {uptime_ms: 3 * 3600000 + 2000, step_ms: 5000, total: steps[15], steps}
-    const stats = await (await send(single, 'GET', 'stats')).json()
-    const history_since = new Date(Date.now() - 3.5 * 864e5).toISOString()
-    const json = {...stats, history_since, history_dropped_early: true, traffic}
-    await page.route(/stats\?/, route => route.fulfill({json}))
+    const stats = {...(await (await send(single, 'GET', 'stats')).json()), traffic}
+    stats.history_since = new Date(Date.now() - 3.5 * 864e5).toISOString()
+    await page.route(/stats\?/, to => to.fulfill({json: {...stats, history_dropped_early: true}}))
     await shows(page, 'requests', /last 5 minutes 200\/s 100\/s 0 /)
     await shows(page, 'requests', 'reads 500 writes 250 errors 250')
     await shows(page, 'latency', /4 ms 2 ms 0 .* p50 1 ms p99 4 ms$/)
