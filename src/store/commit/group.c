@@ -305,6 +305,13 @@ static void fail_all(struct ary_write *writes, const struct ary_error *err)
 	}
 }
 
+static bool any_uses_reserve(const struct ary_store *store, const struct ary_write *writes)
+{
+	while (writes != NULL && !ary_commit_uses_reserve(store, writes))
+		writes = writes->next;
+	return writes != NULL;
+}
+
 static bool commit(struct ary_store *store, struct ary_write *writes)
 {
 	struct ary_error err = {.status = ARY_OK};
@@ -327,7 +334,8 @@ static bool commit(struct ary_store *store, struct ary_write *writes)
 	 * clients' writes alone may fit. */
 	if (status == ARY_NO_SPACE && had_expires && writes != NULL)
 		status = ary_group_try(store, writes, &had_expires, &err);
-	while (status == ARY_NO_SPACE && writes != NULL && ary_room_make_after_failure(store))
+	while (status == ARY_NO_SPACE && writes != NULL &&
+	       ary_room_make_after_failure(store, any_uses_reserve(store, writes)))
 		status = ary_group_try(store, writes, &had_expires, &err);
 	if (writes == NULL && atomic_load(&store->counters.expired) == expired)
 		ary_expire_back_off(store);

@@ -164,10 +164,11 @@ bool ary_room_make_for_entries(struct ary_store *store, uint64_t bytes)
 }
 
 /* The free space does not show an exhausted disk quota. Then one file yields at a time. */
-bool ary_room_make_after_failure(struct ary_store *store)
+bool ary_room_make_after_failure(struct ary_store *store, bool may_use_reserve)
 {
 	ary_space_recount(store);
-	uint64_t lacking_bytes = lack_of(store, SHORT_BYTES + ary_space_reserve_after(store, 0));
+	uint64_t floor_bytes = may_use_reserve ? 0 : ary_space_reserve_after(store, 0);
+	uint64_t lacking_bytes = lack_of(store, SHORT_BYTES + floor_bytes);
 	if (!store->callbacks.yield_archive(store, ary_max_u64(lacking_bytes, 1)))
 		return false;
 	ary_space_recount(store);

@@ -148,6 +148,18 @@ TEST(history_that_is_too_small_to_help_stays)
 	expect_whole_history(before);
 }
 
+/* The history is smaller than the reserve, and the store has not measured the loss yet. */
+TEST(delete_that_the_system_refuses_gets_the_space_of_history)
+{
+	begin(VOLUME_BYTES);
+	(void)fill(2);
+	set_notes(2, 0);
+	compact();
+	assert_int_equal(set("later", 10), ARY_OK);
+	volume.sim.foreign_bytes = sim_env_free_bytes(&volume.sim);
+	assert_int_equal(set(notes[1].key, 0), ARY_OK);
+}
+
 TEST(announced_upload_that_cannot_fit_changes_nothing)
 {
 	struct volume_change film = {.key = "film", .size = VOLUME_BYTES, .is_announced = true};
