@@ -214,6 +214,9 @@ static void choose(struct ary_store *store, struct ary_job *job)
 	run->outcome->was_urgent = run->outcome->was_urgent || run->is_urgent;
 	if (picks_active(run))
 		run->status = ary_append_seal(store, run->err);
+	while (run->status == ARY_NO_SPACE && run->is_urgent &&
+	       ary_room_make_after_failure(store, true))
+		run->status = ary_append_seal(store, run->err);
 	/* The merged segments will state that they reflect all writes up to `run->seq`. So use the
 	 * seq of the last stored record, not the store's seq counter. The counter may be higher,
 	 * and after a crash new writes could get seqs below it. */

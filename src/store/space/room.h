@@ -41,7 +41,7 @@ uint64_t ary_room_retry_ns(const struct ary_store *store);
 bool ary_room_make_for_entries(struct ary_store *store, uint64_t bytes);
 
 /* Call this when the system has refused an append for lack of space. Returns whether history has
- * yielded, so that another attempt may succeed. MAY_USE_RESERVE: the group has a delete. */
+ * yielded, so that another attempt may succeed. MAY_USE_RESERVE: for a delete or a Seal. */
 bool ary_room_make_after_failure(struct ary_store *store, bool may_use_reserve);
 
 /* Returns how many bytes compaction must free for stalled or refused writes. 0: none. */

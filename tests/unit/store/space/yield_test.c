@@ -160,6 +160,18 @@ TEST(delete_that_the_system_refuses_gets_the_space_of_history)
 	assert_int_equal(set(notes[1].key, 0), ARY_OK);
 }
 
+TEST(merge_for_a_write_gets_the_space_of_history_for_its_seal)
+{
+	begin(VOLUME_BYTES);
+	(void)fill(2);
+	set_notes(2, 0);
+	compact();
+	for (int i = 0; i < 60; i++)
+		assert_int_equal(set("busy", VALUE_BYTES), ARY_OK);
+	volume_leave_free(&volume, 0);
+	assert_int_equal(set("later", 10), ARY_OK);
+}
+
 TEST(announced_upload_that_cannot_fit_changes_nothing)
 {
 	struct volume_change film = {.key = "film", .size = VOLUME_BYTES, .is_announced = true};
