@@ -175,14 +175,19 @@ bool ary_room_make_after_failure(struct ary_store *store, bool may_use_reserve)
 	return true;
 }
 
-uint64_t ary_room_lacking_bytes(struct ary_store *store)
+static uint64_t lack_beyond_archive(struct ary_store *store, uint64_t wanted_bytes)
 {
-	uint64_t wanted_bytes = store->space->wanted_bytes;
-	if (atomic_load(&store->disk_full))
-		wanted_bytes =
-			ary_max_u64(wanted_bytes, SHORT_BYTES + ary_space_reserve_after(store, 0));
 	uint64_t bytes = lack_of(store, wanted_bytes);
 	return bytes == 0 ? 0 : ary_less_u64(bytes, store->callbacks.count_archive(store));
+}
+
+/* A stalled write comes first: merges may free enough for a delete, but not for a value. */
+uint64_t ary_room_lacking_bytes(struct ary_store *store)
+{
+	uint64_t bytes = lack_beyond_archive(store, store->space->wanted_bytes);
+	if (bytes > 0 || !atomic_load(&store->disk_full))
+		return bytes;
+	return lack_beyond_archive(store, SHORT_BYTES + ary_space_reserve_after(store, 0));
 }
 
 void ary_room_note_compacted(struct ary_store *store)

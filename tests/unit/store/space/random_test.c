@@ -272,6 +272,9 @@ TEST(full_volumes_have_a_way_out_and_a_true_history)
 		snprintf(keys[i], sizeof(keys[i]), "%c/%zu", "abc"[i % 3], i);
 	for (uint64_t i = 0; i < volumes; i++)
 		try_volume(seed + i);
+	/* Here a delete stalls on a full disk, where merges cannot make room for a value. */
+	if (!SANITIZED)
+		try_volume(389);
 	print_message("%u refusals, %u power cuts, %u right answers, %u forgotten\n", seen.refusals,
 		      seen.cuts, seen.remembered, seen.forgotten);
 	assert_true(seen.remembered > 0);
