@@ -24,8 +24,9 @@ enum {
 	CHANGES_MAX = 40000,
 	STEPS = 24,
 	/* What a refusal may leave unused: the upper bound of one record, a gain that is worth no
-	 * stall, and the control lines of the segments. */
-	UNUSED_BYTES_MAX = 32 << 10,
+	 * stall, and the small files. */
+	UNUSED_BYTES_MAX = 24 << 10,
+	CONTROL_BYTES = 400, /* the first line and the Seal of a merged segment */
 };
 
 static struct volume volume;
@@ -136,7 +137,8 @@ static bool set(size_t key, uint64_t size)
 	if (try_change(key, size))
 		return true;
 	const struct ary_stats stats = volume_stats(&volume);
-	uint64_t needed_bytes = stats.live_bytes + size * 3 / 2 + stats.disk_reserve_bytes;
+	uint64_t needed_bytes = stats.live_bytes + size * 3 / 2 + stats.disk_reserve_bytes +
+				stats.logs * CONTROL_BYTES;
 	if (volume.sim.volume_bytes - volume.sim.foreign_bytes > needed_bytes + UNUSED_BYTES_MAX)
 		fail_msg("%" PRIu64 " bytes were refused, with %" PRIu64 " free, %" PRIu64
 			 " not live, %" PRIu64 " in the archive and %" PRIu64 " segments",
