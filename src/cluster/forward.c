@@ -164,10 +164,12 @@ static void end_confirmation(struct ary_read *read)
 	ary_cluster_view(forward->forwards->cluster, &view);
 	if (read->status != ARY_OK)
 		fail_unavailable(forward);
-	else if (view.term != forward->term)
-		retry(forward);
-	else
+	else if (view.term == forward->term)
 		finish(forward);
+	else if (forward->write->op == ARY_WRITE_PART) /* the later parts have failed already */
+		fail_lost(forward);
+	else
+		retry(forward);
 }
 
 /* Handles the result of the write in FORWARD. */

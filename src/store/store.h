@@ -277,7 +277,7 @@ bool ary_match_set_has(const struct ary_match_set *set, uint64_t seq);
 enum ary_write_op {
 	ARY_WRITE_SET,
 	ARY_WRITE_REMOVE,
-	ARY_WRITE_PART,	 /* `value` is the next part of `upload`; no key, no preconditions */
+	ARY_WRITE_PART,	 /* `value` is the next part of `upload`; see store/core/upload.h */
 	ARY_WRITE_CHECK, /* in a batch only: changes nothing, but its preconditions must hold */
 	/* a membership change: has only `membership`; the cluster handles it, not the store */
 	ARY_WRITE_MEMBERS,

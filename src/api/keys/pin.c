@@ -164,6 +164,20 @@ static bool compares_date(struct ary_api *api, const struct ary_call *call)
 	       ary_conditional_needs_time(call, ary_wall_ms(api->options.env));
 }
 
+uint64_t ary_pin_find_modified(struct ary_api *api, const struct ary_call *call)
+{
+	struct ary_value value;
+
+	if (!compares_date(api, call) || ary_pin_read(api, call, call->key, &value, NULL) != ARY_OK)
+		return 0;
+	bool holds = ary_conditional_evaluate(call, value.seq, value.time_ms,
+					      ary_wall_ms(api->options.env)) == ARY_VERDICT_GO_ON;
+	uint64_t seq = holds ? 0 : value.seq;
+
+	ary_value_release(&value);
+	return seq;
+}
+
 static bool may_replace_lock(const struct ary_call *call)
 {
 	return call->method == ARY_PUT && !call->is_lock && call->route->has_key &&

@@ -7,9 +7,12 @@
 
 #include "api/keys/digest.h"
 #include "api/keys/form.h"
+#include "api/keys/pin.h"
 #include "api/keys/value_headers.h"
+#include "api/message/conditional.h"
 #include "api/message/context.h"
 #include "api/message/problem.h"
+#include "api/quota/quota.h"
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/number.h"
@@ -24,6 +27,8 @@ struct chunks {
 	unsigned part_count;
 	bool is_in_flight;   /* the current chunk's result is not collected yet */
 	atomic_uint pending; /* parts that have no result yet */
+	/* a revision of the key that fails If-Unmodified-Since; 0: none is known */
+	uint64_t modified_seq;
 };
 
 static struct chunks *chunks_of(const struct ary_call *call)
@@ -51,6 +56,9 @@ static enum ary_step begin(struct ary_api *api, struct ary_call *call)
 	memset(chunks, 0, sizeof(*chunks));
 	call->work = chunks;
 	call->free_work = free_chunks;
+	chunks->modified_seq = ary_pin_find_modified(api, call);
+	if (!ary_quota_rules(call, call->key, &call->quota))
+		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
 	status = ary_upload_begin(ary_api_store(api), &chunks->upload, &err);
 	if (status != ARY_OK)
 		return ary_problem_respond_status(call, status, &err);
@@ -74,6 +82,20 @@ static uint64_t count_unread(const struct ary_call *call)
 	return call->request.has_length ? ary_less_u64(call->request.length, read_bytes) : 0;
 }
 
+/* Gives the first PART the key and the conditions of the final write. The leader evaluates them,
+ * because this node's state may be stale. */
+static void add_conditions(const struct ary_call *call, struct ary_write *part)
+{
+	const uint64_t *modified_seq = &chunks_of(call)->modified_seq;
+
+	part->key = call->key;
+	part->quota = ary_buf_view(&call->quota);
+	part->if_match = call->if_match;
+	part->if_none_match = call->if_none_match;
+	if (*modified_seq != 0)
+		part->if_none_match = (struct ary_match_set){ARY_MATCH_LIST, modified_seq, 1};
+}
+
 /* Splits the chunk into Part writes, which get the store's default durability. Only the final write
  * has the durability that the client asks for. That is enough, because syncing it also syncs
  * everything before it in the log. */
@@ -89,6 +111,9 @@ static enum ary_step make_parts(struct ary_call *call)
 		ARY_CHECK(chunks->part_count <= ARY_CHUNK_PARTS);
 		*part = ary_upload_next(chunks->upload, &rest);
 		part->following_bytes += unread_bytes;
+		/* The refusal of a lock names its holder, which only the final write finds out. */
+		if (part->part == 0 && !call->is_lock)
+			add_conditions(call, part);
 		part->done = part_done;
 		part->context = call;
 	}
@@ -126,6 +151,8 @@ static enum ary_step refuse(struct ary_call *call, const struct ary_write *part)
 {
 	enum ary_status status = part->status == ARY_UNCERTAIN ? ARY_READ_ONLY : part->status;
 
+	if (status == ARY_CONFLICT)
+		return ary_conditional_fail(call, part->seq);
 	return ary_problem_respond_status(call, status, &part->error);
 }
 

@@ -88,6 +88,8 @@ const struct ary_pending *ary_group_find(const struct ary_group *group, struct a
 static void fill_slot(struct ary_group *group, size_t i)
 {
 	const struct ary_write *write = group->pending[i].write;
+	if (write->op == ARY_WRITE_PART)
+		return;
 	*find_slot(group, write->key_hash, write->key) = (struct ary_group_slot){
 		.generation = group->generation,
 		.pending = (uint32_t)i,

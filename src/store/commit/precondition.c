@@ -361,6 +361,28 @@ static enum ary_status check_space(struct ary_store *store, const struct ary_app
 	return ary_room_check_upload(store, bytes + ary_upload_following_space(store, write), err);
 }
 
+/* Refuses the first PART of an upload whose Set would be refused now, so that no part takes the
+ * history's space in vain. If another shard owns the key, only the Set says so. */
+static enum ary_status check_coming_set(struct ary_store *store, const struct ary_append *append,
+					struct ary_write *part)
+{
+	struct ary_write set = *part;
+	set.op = ARY_WRITE_SET;
+	set.value.size = 0;
+	set.key_hash = ary_index_hash(store->index, set.key);
+	if (sharding_applies(store, &set) &&
+	    ary_placements_check_write(store, &set, NULL) != ARY_OK)
+		return ARY_OK;
+	enum ary_status status = validate_write(&store->options, &set, &set.error);
+	if (status == ARY_OK)
+		status = check_key(store, append, &set, &set.error);
+	if (status == ARY_OK && set.quota.size > 0)
+		status = ary_quota_check(store, &set);
+	part->seq = set.seq;
+	part->error = set.error;
+	return status;
+}
+
 /* Checks WRITE and, if it is accepted, adds it to the group. Returns the status of WRITE. */
 static enum ary_status try_write(struct ary_store *store, struct ary_append *append,
 				 struct ary_write *write)
@@ -374,6 +396,8 @@ static enum ary_status try_write(struct ary_store *store, struct ary_append *app
 		return status;
 	if (write->op != ARY_WRITE_PART)
 		status = check_key(store, append, write, err);
+	else if (write->key.size > 0)
+		status = check_coming_set(store, append, write);
 	if (status == ARY_NOT_FOUND && ary_commit_is_restore_marker(write))
 		status = ARY_OK;
 	if (status == ARY_NOT_FOUND) {
@@ -403,36 +427,6 @@ void ary_commit_note_failure(_Atomic uint64_t *failed_position, uint64_t positio
 	while ((lowest == 0 || position < lowest) &&
 	       !atomic_compare_exchange_weak(failed_position, &lowest, position))
 		continue;
-}
-
-void ary_write_pin(struct ary_write *write, const uint64_t *seq)
-{
-	write->if_match = write->if_none_match = (struct ary_match_set){.kind = ARY_MATCH_NONE};
-	if (*seq == 0)
-		write->if_none_match.kind = ARY_MATCH_ANY;
-	else
-		write->if_match = (struct ary_match_set){ARY_MATCH_LIST, seq, 1};
-}
-
-struct ary_write ary_write_of(const struct ary_change *change)
-{
-	static const enum ary_write_op ops[] = {
-		[ARY_CHANGE_SET] = ARY_WRITE_SET,
-		[ARY_CHANGE_RM] = ARY_WRITE_REMOVE,
-		[ARY_CHANGE_CHECK] = ARY_WRITE_CHECK,
-	};
-	struct ary_write write = {
-		.op = ops[change->op],
-		.key = change->key,
-		.value = change->value,
-		.attributes = change->attributes,
-		.ttl_ms = change->ttl_s * 1000,
-		.source_seq = change->seq,
-	};
-	write.attributes.type = ary_bytes_trim(write.attributes.type);
-	if (change->has_if_seq)
-		ary_write_pin(&write, &change->if_seq);
-	return write;
 }
 
 struct ary_write ary_commit_restore_marker(uint64_t source_seq)

@@ -14,6 +14,9 @@
  * it are not stored either. Until the Set is OK, no reader can see anything of the upload. An
  * upload that is closed without a Set becomes stale, and so does one that a crash interrupts.
  *
+ * The first part may have the `key`, the preconditions and the `quota` of the Set. That part then
+ * fails as the Set would now. A leader of an earlier version ignores these fields.
+ *
  * Parts wait in a list of their own. `queue_bytes_max` does not limit it, because the caller
  * accounts for their memory. Other writes do not wait for the parts in that list. The writes of an
  * upload never get BUSY because the queue is full.

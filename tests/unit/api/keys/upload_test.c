@@ -15,6 +15,7 @@
 #include "lib/http/api_fixture.h"
 #include "lib/test.h"
 #include "store/core/upload.h"
+#include "store/core/visibility.h"
 
 enum { PART = 30, CHUNK = 4 * PART, SIZE_MAX_BYTES = API_VALUE_BYTES_MAX };
 
@@ -195,18 +196,60 @@ TEST(digest_is_that_of_the_whole)
 	expect_bytes(*state, "/keys/k", 333);
 }
 
+/* Also checks that a refused upload has written nothing. */
 static void put_with(struct api_fixture *fixture, const char *name, const char *value,
 		     unsigned status)
 {
+	uint64_t seq = ary_visibility_seq(fixture->store);
 	struct api_request put;
 
 	begin(&put, "PUT", "/keys/k", 250);
 	api_request_header(&put, name, value);
 	assert_int_equal(api_request_send(fixture, &put), status);
+	assert_int_equal(ary_visibility_seq(fixture->store) == seq, status >= 400);
 	api_request_release(&put);
 }
 
-TEST(conditions_are_those_of_the_last_write)
+struct rival {
+	struct api_fixture *fixture;
+	unsigned launches;
+};
+
+static void put_after_first_chunk(void *context)
+{
+	struct rival *rival = context;
+
+	if (++rival->launches == 2)
+		assert_int_equal(api_put(rival->fixture, "/keys/k", ""), 201);
+}
+
+TEST(conditions_must_still_hold_at_the_last_write)
+{
+	struct rival rival = {.fixture = *state};
+	struct api_request put;
+
+	begin(&put, "PUT", "/keys/k", 250);
+	api_request_header(&put, "If-None-Match", "*");
+	put.before_launch = put_after_first_chunk;
+	put.before_launch_context = &rival;
+	assert_int_equal(api_request_send(*state, &put), 412);
+	api_request_release(&put);
+	expect_bytes(*state, "/keys/k", 0);
+}
+
+TEST(a_full_quota_refuses_the_first_part)
+{
+	struct api_fixture *fixture = *state;
+
+	reload_tokens(&(struct reload){.api = fixture->api, .tokens = "anyone write - k keys=1\n"});
+	assert_int_equal(api_put(fixture, "/keys/k2", ""), 201);
+	put_with(fixture, "If-None-Match", "*", 403);
+	assert_int_equal(api_send(fixture, "DELETE", "/keys/k2"), 204);
+	put_with(fixture, "If-None-Match", "*", 201);
+	put_with(*state, "If-Match", "*", 204);
+}
+
+TEST(a_false_condition_refuses_the_first_part)
 {
 	put_with(*state, "If-Match", "*", 412);
 	put_with(*state, "If-None-Match", "*", 201);
