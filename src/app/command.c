@@ -5,8 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "api/message/date.h"
 #include "app/help.h"
 #include "app/options/console.h"
+#include "app/options/resources.h"
 #include "app/options/served_options.h"
 #include "app/options/suggest.h"
 #include "base/alloc.h"
@@ -67,6 +69,12 @@ enum ary_exit ary_command_unknown(const char *word)
 	return ARY_EXIT_USAGE;
 }
 
+static void format_time(char out[ARY_DIAG_TIME_BYTES])
+{
+	_Static_assert((int)ARY_DIAG_TIME_BYTES == (int)ARY_DATE_RFC3339_BYTES, "the same form");
+	ary_date_format_rfc3339(ary_min_u64(ary_wall_ms(ary_env_posix()), ARY_DATE_MS_MAX), out);
+}
+
 static enum ary_exit run(const struct ary_command *command, struct ary_config *config)
 {
 	if (config->help) {
@@ -80,6 +88,9 @@ static enum ary_exit run(const struct ary_command *command, struct ary_config *c
 	/* Only `serve` logs below WARN: other commands stay silent about routine work of the
 	 * store. */
 	ary_diag_set_level(command->bit == ARY_FOR_SERVE ? config->log_level : ARY_DIAG_WARN);
+	if (command->bit == ARY_FOR_SERVE)
+		ary_diag_set_clock(format_time);
+	ary_resources_apply(command->bit, config);
 	enum ary_exit code = ary_served_options_inherit(command->bit, config);
 	return code == ARY_EXIT_OK ? command->run(config) : code;
 }

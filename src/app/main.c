@@ -6,14 +6,12 @@
 #include "app/command.h"
 #include "app/options/console.h"
 #include "env/input.h"
-#include "env/pages.h"
 
 int main(int argc, char **argv)
 {
 	enum ary_exit code;
 
 	ary_standard_streams_secure();
-	ary_pages_retain_freed();
 	/* Writing to a closed pipe, or beyond the limit for file sizes, must return an error
 	 * instead of ending the process. */
 	signal(SIGPIPE, SIG_IGN);

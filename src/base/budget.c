@@ -2,16 +2,34 @@
 #include "base/budget.h"
 
 #include "base/check.h"
+#include "base/memory/memory.h"
+#include "base/number.h"
 
 void ary_budget_init(struct ary_budget *budget, uint64_t max)
 {
 	atomic_init(&budget->used, 0);
 	budget->max = max;
+	budget->divisor = 0;
+}
+
+void ary_budget_follow(struct ary_budget *budget, enum ary_memory_use use, unsigned divisor)
+{
+	budget->use = use;
+	budget->divisor = divisor;
+}
+
+uint64_t ary_budget_max(const struct ary_budget *budget)
+{
+	uint64_t cap = budget->divisor > 0 ? ary_memory_cap(budget->use) : UINT64_MAX;
+
+	return cap == UINT64_MAX ? budget->max : ary_min_u64(budget->max, cap / budget->divisor);
 }
 
 static bool fits_beside(const struct ary_budget *budget, uint64_t used, uint64_t amount)
 {
-	return used <= budget->max && amount <= budget->max - used;
+	uint64_t max = ary_budget_max(budget);
+
+	return used <= max && amount <= max - used;
 }
 
 bool ary_budget_take(struct ary_budget *budget, uint64_t amount)

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* A lock-free quota: counts how much of a limited resource is in use, such as bytes or slots.
  *
- * Threads: any. Only ary_budget_take_alone and ary_budget_charge let the total exceed `max`. */
+ * Threads: any. The total exceeds the maximum only through ary_budget_take_alone,
+ * ary_budget_charge, or a cap that shrinks. */
 #ifndef ARY_BASE_BUDGET_H
 #define ARY_BASE_BUDGET_H
 
@@ -10,25 +11,36 @@
 #include <stdint.h>
 
 #include "base/attr.h"
+#include "base/memory/budgets.h"
 
 struct ary_budget {
 	_Atomic uint64_t used;
 	uint64_t max; /* constant */
+	enum ary_memory_use use;
+	unsigned divisor; /* 0: the budget follows no cap */
 };
 
 void ary_budget_init(struct ary_budget *budget, uint64_t max);
 
-/* Takes AMOUNT. False: the total would exceed `max`, and nothing was taken. */
+/* Also limits BUDGET to the cap of USE (memory/memory.h), divided by DIVISOR. Call it before other
+ * threads use BUDGET. */
+void ary_budget_follow(struct ary_budget *budget, enum ary_memory_use use, unsigned divisor);
+
+/* The maximum that is in force now. */
+uint64_t ary_budget_max(const struct ary_budget *budget);
+
+/* Takes AMOUNT. False: the total would exceed the maximum, and nothing was taken. */
 ARY_MUST_CHECK bool ary_budget_take(struct ary_budget *budget, uint64_t amount);
 
-/* Takes AMOUNT if the budget is unused, even if AMOUNT exceeds `max`. Without this, an AMOUNT above
- * `max` could never be taken. False: the budget is in use, and nothing was taken. */
+/* Takes AMOUNT if the budget is unused, even if AMOUNT exceeds the maximum. Without this, an AMOUNT
+ * above the maximum could never be taken. False: the budget is in use, and nothing was taken. */
 ARY_MUST_CHECK bool ary_budget_take_alone(struct ary_budget *budget, uint64_t amount);
 
 /* Whether AMOUNT would fit now; takes nothing. */
 bool ary_budget_fits(const struct ary_budget *budget, uint64_t amount);
 
-/* Takes AMOUNT, even if the total then exceeds `max`. For small amounts that cannot be refused. */
+/* Takes AMOUNT, even if the total then exceeds the maximum. For small amounts that cannot be
+ * refused. */
 void ary_budget_charge(struct ary_budget *budget, uint64_t amount);
 
 /* Returns AMOUNT, which was taken earlier, to the budget. */

@@ -40,7 +40,8 @@
 	row(UNPLACED, "this shard does not know which keys it owns") \
 	row(OVER_QUOTA, "the quota of keys is used up") \
 	row(WOULD_BLOCK, "the read would wait for the disk") \
-	row(DIVERGED, "the revision is of another timeline")
+	row(DIVERGED, "the revision is of another timeline") \
+	row(MEMORY_FULL, "the memory for keys is full")
 
 enum ary_status {
 #define ARY_STATUS_ROW(name, text) ARY_##name,

@@ -117,9 +117,10 @@ static enum ary_status measure(int fd, const char *path, uint64_t *out, struct a
 	if (S_ISDIR(status.st_mode))
 		return ary_fail(err, ARY_IO, "%s is a directory", path);
 	/* Do not limit standard input by its file's size: reading may begin in the middle of that
-	 * file. */
-	*out = S_ISREG(status.st_mode) && !is_standard(path) ? (uint64_t)status.st_size
-							     : UINT64_MAX;
+	 * file. The files of /proc claim to be empty. */
+	*out = S_ISREG(status.st_mode) && status.st_size > 0 && !is_standard(path)
+		       ? (uint64_t)status.st_size
+		       : UINT64_MAX;
 	return ARY_OK;
 }
 

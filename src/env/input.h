@@ -52,7 +52,7 @@ ARY_MUST_CHECK enum ary_status ary_input_open(const char *path, struct ary_input
 					      struct ary_error *err);
 
 /* Reads up to SIZE bytes; *GOT_OUT of 0 is the end. Bytes that are appended to a named file after
- * it was opened are not read. IO. */
+ * it was opened are not read, unless it was empty. IO. */
 ARY_MUST_CHECK enum ary_status ary_input_read(struct ary_input *input, void *data, size_t size,
 					      size_t *got_out, struct ary_error *err);
 

@@ -9,7 +9,6 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/number.h"
-#include "env/thread.h"
 
 /* munmap fails if it must split a mapping, and the process is at its limit of mappings. Then this
  * frees only the memory, and the addresses stay mapped. */
@@ -55,20 +54,38 @@ void ary_pages_free(void *pages, size_t bytes)
 	unmap(pages, bytes);
 }
 
-/* Only glibc has these malloc settings. The number of arenas is limited too: each arena retains
- * freed memory, and by default most reader threads would get their own. */
-void ary_pages_retain_freed(void)
-{
+/* Only glibc has these malloc settings. */
 #if defined(M_MMAP_THRESHOLD) && defined(M_TRIM_THRESHOLD) && defined(M_ARENA_MAX)
-	enum { HEAP_BLOCK_BYTES_MAX = 4 << 20, RETAINED_BYTES_MAX = 8 << 20 };
-	/* One malloc arena for each event loop that the server has by default (one less than the
-	 * processors, at most 8), and three for other threads. */
-	int arenas = (int)ary_min_u64(ary_thread_cpu_count(), 9) + 2;
+enum { RETAINED_BYTES_MIN = 128 << 10, RETAINED_BYTES_MAX = 8 << 20 };
 
-	/* NOLINTBEGIN(concurrency-mt-unsafe): there is only one thread yet */
-	(void)mallopt(M_ARENA_MAX, arenas);
-	(void)mallopt(M_MMAP_THRESHOLD, HEAP_BLOCK_BYTES_MAX);
-	(void)mallopt(M_TRIM_THRESHOLD, RETAINED_BYTES_MAX);
-	/* NOLINTEND(concurrency-mt-unsafe) */
-#endif
+static unsigned arenas = 1;
+
+/* NOLINTBEGIN(concurrency-mt-unsafe): each setting is one word, and any of its values is safe */
+void ary_pages_set_arenas(unsigned count)
+{
+	arenas = count;
+	(void)mallopt(M_ARENA_MAX, (int)count);
 }
+
+void ary_pages_retain_freed(uint64_t bytes_max)
+{
+	int each = (int)ary_min_u64(ary_max_u64(bytes_max / arenas, RETAINED_BYTES_MIN),
+				    RETAINED_BYTES_MAX);
+
+	(void)mallopt(M_MMAP_THRESHOLD, each / 2);
+	(void)mallopt(M_TRIM_THRESHOLD, each);
+	if (bytes_max < UINT64_MAX)
+		(void)malloc_trim(0);
+}
+/* NOLINTEND(concurrency-mt-unsafe) */
+#else
+void ary_pages_set_arenas(unsigned count)
+{
+	(void)count;
+}
+
+void ary_pages_retain_freed(uint64_t bytes_max)
+{
+	(void)bytes_max;
+}
+#endif

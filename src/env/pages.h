@@ -6,6 +6,7 @@
 #define ARY_ENV_PAGES_H
 
 #include <stddef.h>
+#include <stdint.h>
 
 #include "base/attr.h"
 
@@ -24,9 +25,12 @@ void ary_pages_prefer_huge(void *pages, size_t bytes);
 /* Takes the BYTES at PAGES, and gives their memory back to the system. */
 void ary_pages_free(void *pages, size_t bytes);
 
-/* Tells malloc to keep a few MiB of freed memory for reuse. By default it returns the buffers of a
- * large value to the system, and the next request pays a page fault for every 4 KiB. Call it before
- * threads start. */
-void ary_pages_retain_freed(void);
+/* Limits the number of malloc's arenas to COUNT. Call it before threads start. */
+void ary_pages_set_arenas(unsigned count);
+
+/* Tells malloc to keep a few MiB of freed memory for reuse, but about BYTES_MAX at most. By default
+ * it returns the buffers of a large value to the system, and the next request pays a page fault for
+ * every 4 KiB. With a BYTES_MAX below UINT64_MAX, also returns the memory that is free now. */
+void ary_pages_retain_freed(uint64_t bytes_max);
 
 #endif

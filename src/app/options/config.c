@@ -76,7 +76,8 @@ static enum ary_status assign(const struct ary_option *option, const char *name,
 
 	if (ary_option_parse(option, text, out))
 		return ARY_OK;
-	if (option->kind == ARY_KIND_SIZE && ary_number_is_ambiguous_size(ary_bytes_of(text)))
+	if ((option->kind == ARY_KIND_SIZE || option->kind == ARY_KIND_LIMIT) &&
+	    ary_number_is_ambiguous_size(ary_bytes_of(text)))
 		return ary_fail(err, ARY_INVALID,
 				"%s: '%.64s' is ambiguous; write %.*s for powers of 1024, or the "
 				"number of bytes",

@@ -86,6 +86,7 @@ enum ary_option_kind {
 	ARY_KIND_HOSTS,	  /* host names, separated by commas */
 	ARY_KIND_URL,	  /* the address of a server; NULL if it is not set and has no default */
 	ARY_KIND_SIZE,	  /* bytes: 4096, 64k, 4MiB */
+	ARY_KIND_LIMIT,	  /* as SIZE, or `none` for 0, or `auto` for UINT64_MAX */
 	ARY_KIND_COUNT,
 	ARY_KIND_DURATION, /* milliseconds: 500, 500ms, 5s */
 	ARY_KIND_SECONDS,  /* seconds: 30, 30s, 15m, 7d */
@@ -103,6 +104,7 @@ typedef const char *ary_field_ORIGINS;
 typedef const char *ary_field_HOSTS;
 typedef const char *ary_field_URL;
 typedef uint64_t ary_field_SIZE;
+typedef uint64_t ary_field_LIMIT;
 typedef uint64_t ary_field_COUNT;
 typedef uint64_t ary_field_DURATION;
 typedef uint64_t ary_field_SECONDS;

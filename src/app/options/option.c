@@ -58,7 +58,8 @@ static const char *range_of_sizes(const struct ary_option *option, char out[ARY_
 
 	format_size(option->min, min, sizeof(min));
 	format_size(option->max, max, sizeof(max));
-	snprintf(out, ARY_OPTION_TEXT_BYTES, "a size from %s to %s", min, max);
+	snprintf(out, ARY_OPTION_TEXT_BYTES, "a size from %s to %s%s", min, max,
+		 option->kind == ARY_KIND_LIMIT ? ", auto or none" : "");
 	return out;
 }
 
@@ -85,6 +86,7 @@ const char *ary_option_range(const struct ary_option *option, char out[ARY_OPTIO
 {
 	switch (option->kind) {
 	case ARY_KIND_SIZE:
+	case ARY_KIND_LIMIT:
 		return range_of_sizes(option, out);
 	case ARY_KIND_COUNT:
 		return range_of_numbers(option, "a number", out);
@@ -136,7 +138,7 @@ static bool read_number(const struct ary_option *option, const char *text, uint6
 	uint64_t number = 0;
 	bool valid = false;
 
-	if (option->kind == ARY_KIND_SIZE)
+	if (option->kind == ARY_KIND_SIZE || option->kind == ARY_KIND_LIMIT)
 		valid = ary_parse_size(ary_bytes_of(text), &number);
 	else if (option->kind == ARY_KIND_COUNT)
 		valid = ary_parse_u64(ary_bytes_of(text), &number);
@@ -146,6 +148,17 @@ static bool read_number(const struct ary_option *option, const char *text, uint6
 	if (!valid || number < option->min || number > option->max)
 		return false;
 	*out = number;
+	return true;
+}
+
+static bool read_limit(const struct ary_option *option, const char *text, uint64_t *out)
+{
+	if (strcmp(text, "auto") == 0)
+		*out = UINT64_MAX;
+	else if (strcmp(text, "none") == 0)
+		*out = 0;
+	else
+		return read_number(option, text, out);
 	return true;
 }
 
@@ -183,6 +196,8 @@ bool ary_option_parse(const struct ary_option *option, const char *text, struct 
 	case ARY_KIND_DURATION:
 	case ARY_KIND_SECONDS:
 		return read_number(option, text, field);
+	case ARY_KIND_LIMIT:
+		return read_limit(option, text, field);
 	case ARY_KIND_TTL:
 		return read_number(option, strcmp(text, "none") == 0 ? "0" : text, field);
 	case ARY_KIND_LINE:

@@ -12,7 +12,6 @@
 #include <string.h>
 
 #include "api/api.h"
-#include "api/message/date.h"
 #include "api/proxy/await_data.h"
 #include "app/client/local.h"
 #include "app/command.h"
@@ -40,7 +39,6 @@
 #include "store/store.h"
 
 enum {
-	THREADS_MAX = 8,
 	/* How often to check whether another process has released the port or the directory. */
 	POLL_MS = 50,
 	/* How long a shutdown waits for the leadership transfer. */
@@ -76,12 +74,6 @@ struct serve {
 	_Atomic bool has_failed;    /* fatal cluster failure: exit instead of restarting */
 };
 
-static void format_time(char out[ARY_DIAG_TIME_BYTES])
-{
-	_Static_assert((int)ARY_DIAG_TIME_BYTES == (int)ARY_DATE_RFC3339_BYTES, "the same form");
-	ary_date_format_rfc3339(ary_min_u64(ary_wall_ms(ary_env_posix()), ARY_DATE_MS_MAX), out);
-}
-
 static enum ary_exit fail(const char *event, const struct ary_error *err)
 {
 	char quoted[ARY_DIAG_QUOTED_BYTES];
@@ -90,19 +82,6 @@ static enum ary_exit fail(const char *event, const struct ary_error *err)
 		 ary_diag_quote(err->text, quoted),
 		 err->status == ARY_CORRUPT ? " hint=\"" ARY_SALVAGE_HINT "\"" : "");
 	return ARY_EXIT_STORE;
-}
-
-/* Returns the number of event loops. The default leaves one processor to the commit thread,
- * compaction, the kernel's network code, and clients on the same host. */
-static unsigned thread_count(const struct ary_config *config)
-{
-	unsigned others = ary_thread_cpu_count() - 1;
-
-	if (config->threads > 0)
-		return (unsigned)config->threads;
-	if (others == 0)
-		return 1;
-	return others < THREADS_MAX ? others : THREADS_MAX;
 }
 
 /* Logs ERR unless *LOGGED, sets *LOGGED, and waits PAUSE_MS. Returns false if a signal came. */
@@ -166,7 +145,7 @@ static enum ary_status start_server(struct serve *serve, const struct ary_fd_lim
 	const struct ary_config *config = serve->config;
 	struct ary_server_options options = {
 		.listen = config->listen,
-		.loops = thread_count(config),
+		.loops = (unsigned)config->threads,
 		.connections_max = (unsigned)limits->connections,
 		.surplus_max = limits->surplus,
 		.cache_bytes_max = config->hot_bytes,
@@ -586,7 +565,6 @@ enum ary_exit ary_cmd_serve(const struct ary_config *config)
 	struct ary_error err;
 	bool again = false;
 
-	ary_diag_set_clock(format_time);
 	ary_ignored_variables_warn(config);
 	ary_cluster_options_warn(config);
 	if (ary_exposure_check(&own, &err) != ARY_OK ||

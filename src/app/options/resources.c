@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: MIT */
+#include "app/options/resources.h"
+
+#include <inttypes.h>
+
+#include "base/memory/memory.h"
+#include "env/cgroup.h"
+#include "env/pages.h"
+#include "env/thread.h"
+
+/* An explicit option wins over the cap of its use. */
+static unsigned uncapped_uses(const struct ary_config *config)
+{
+	const bool *is_set = config->is_set;
+
+	return (unsigned)is_set[ARY_OPTION_flight_bytes_max] << ARY_MEMORY_BODIES |
+	       (unsigned)is_set[ARY_OPTION_queue_bytes_max] << ARY_MEMORY_QUEUE |
+	       (unsigned)is_set[ARY_OPTION_connections_max] << ARY_MEMORY_CONNECTIONS |
+	       (unsigned)is_set[ARY_OPTION_watchers_max] << ARY_MEMORY_WATCHERS |
+	       (unsigned)is_set[ARY_OPTION_hot_bytes] << ARY_MEMORY_HOT;
+}
+
+static void log_choice(const struct ary_config *config, const struct ary_cgroup_limits *found)
+{
+	uint64_t limit = config->memory_bytes;
+
+	if (limit == 0) {
+		ary_diag(ARY_DIAG_INFO, "resources", "memory_bytes=none cpus=%" PRIu64,
+			 found->cpus);
+		return;
+	}
+	ary_diag(ARY_DIAG_INFO, "resources",
+		 "memory_bytes=%" PRIu64 " cpus=%" PRIu64 " %s_bytes=%" PRIu64
+		 " swap_bytes=%" PRIu64 " keys_bytes_max=%" PRIu64 " flight_bytes_max=%" PRIu64
+		 " queue_bytes_max=%" PRIu64,
+		 limit, found->cpus, found->is_confined ? "cgroup" : "host", found->memory_bytes,
+		 found->swap_bytes, ary_budgets_keys_bytes(limit),
+		 ary_memory_fit(ARY_MEMORY_BODIES, config->flight_bytes_max),
+		 ary_memory_fit(ARY_MEMORY_QUEUE, config->queue_bytes_max));
+}
+
+static bool opens_store(uint64_t command, const struct ary_config *config)
+{
+	size_t count;
+
+	return (ary_options(&count)[ARY_OPTION_memory_bytes].commands & command) != 0 &&
+	       !config->on_server;
+}
+
+void ary_resources_apply(uint64_t command, struct ary_config *config)
+{
+	struct ary_cgroup_limits found = {.cpus = UINT64_MAX};
+
+	if (opens_store(command, config))
+		found = ary_cgroup_read_limits("");
+	found.cpus = ary_min_u64(found.cpus, ary_thread_cpu_count());
+	if (config->memory_bytes == UINT64_MAX)
+		config->memory_bytes = found.memory_bytes;
+	if (config->threads == 0)
+		config->threads = ary_budgets_loops(config->memory_bytes, (unsigned)found.cpus);
+	ary_memory_set_limit(config->memory_bytes, uncapped_uses(config));
+	ary_pages_set_arenas(ary_budgets_arenas(config->memory_bytes, (unsigned)found.cpus));
+	ary_pages_retain_freed(ary_memory_cap(ARY_MEMORY_FREED));
+	log_choice(config, &found);
+}

@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: MIT */
+/* Fits the process to its container: the defaults of --memory-bytes and --threads.
+ *
+ * Threads: the main thread, before others start. */
+#ifndef ARY_APP_OPTIONS_RESOURCES_H
+#define ARY_APP_OPTIONS_RESOURCES_H
+
+#include "app/options/config.h"
+
+/* Sets the memory limit of the process, and replaces the defaults of `memory_bytes` and `threads`
+ * in CONFIG. Logs what it has found and chosen. A COMMAND that opens no store gets no limit. */
+void ary_resources_apply(uint64_t command, struct ary_config *config);
+
+#endif
