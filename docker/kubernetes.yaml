@@ -94,6 +94,9 @@ spec:
               value: /secret/peer.key
             - name: ARYAVARTH_TOKENS
               value: /secret/tokens
+            # The probes have a port of their own, so they do not compete with clients.
+            - name: ARYAVARTH_PROBE_LISTEN
+              value: 0.0.0.0:8090
             # Clients get other pods before this one stops.
             - name: ARYAVARTH_SHUTDOWN_DELAY_MS
               value: 5s
@@ -102,23 +105,28 @@ spec:
               containerPort: 8080
             - name: peers
               containerPort: 7070
+            - name: probes
+              containerPort: 8090
           livenessProbe:
             httpGet:
               path: /livez
-              port: http
+              port: probes
             periodSeconds: 10
             timeoutSeconds: 5
           # With full disks the pods stay in the Service, so that clients can read and delete.
           readinessProbe:
             httpGet:
               path: /readyz?reads
-              port: http
+              port: probes
             periodSeconds: 5
             timeoutSeconds: 5
           resources:
             requests:
               cpu: 100m
               memory: 256Mi
+            # 256 MiB hold about 2.8 million keys of 32 bytes. Further keys get 507.
+            # Before you limit an existing store, see docs/OPERATIONS.md, "Memory".
+            # limits: {memory: 256Mi}
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

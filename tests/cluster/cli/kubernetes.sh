@@ -35,8 +35,8 @@ localize() {
 		-e "s#\(^\|[ =]\)/\(secret\|backup\)/#\1$work/\2/#g"
 }
 
-# Writes files for the objects of a manifest. A StatefulSet has NAME.pods, `probe`, and
-# NAME.template with the command line of a pod. The CronJob has `job` with its command line.
+# Writes files for the objects of a manifest. A StatefulSet has NAME.pods, NAME.template with the
+# command line of a pod, and each probe's port and path. The CronJob has its command line in `job`.
 read_manifest() {
 	/usr/bin/python3 - "$1" <<'END'
 import sys, yaml
@@ -47,7 +47,10 @@ for item in yaml.safe_load_all(open(sys.argv[1])):
         env = [v["name"] + "=" + v["value"] for v in container["env"] if "value" in v]
         print(*(f"{name}-{i}" for i in range(spec["replicas"])), sep="\n",
               file=open(name + ".pods", "w"))
-        print(container["readinessProbe"]["httpGet"]["path"], file=open("probe", "w"))
+        ports = {port["name"]: port["containerPort"] for port in container["ports"]}
+        for probe in "livenessProbe", "readinessProbe":
+            request = container[probe]["httpGet"]
+            print(ports[request["port"]], request["path"], file=open(probe, "w"))
         print(*env, "aryavarth", *container["args"], file=open(name + ".template", "w"))
     elif item["kind"] == "CronJob":
         container, = spec["jobTemplate"]["spec"]["template"]["spec"]["containers"]
@@ -57,8 +60,15 @@ END
 
 # Prints the variables and the command of pod $1.
 command_of() {
-	sed -e "s/\$(POD_NAME)/$1/; s|0\.0\.0\.0:8080|$host:808$(number_of "$1")|" \
+	sed -e "s/\$(POD_NAME)/$1/; s|0\.0\.0\.0:\(...\)0|$host:\1$(number_of "$1")|g" \
 		-e "s| /data| $work/data-$1|" "${1%-*}.template" | localize
+}
+
+# probe KIND POD
+probe() {
+	local port path
+	read -r port path <"$1Probe"
+	curl -fs "http://$host:${port%0}$(number_of "$2")$path" >/dev/null
 }
 
 # Nothing here waits for the delay at a stop, and a busy host must not cause elections.
@@ -69,7 +79,7 @@ start_pod() {
 		--threads 1
 	printf -v "pid_$number" %s $!
 	cp "${1%-*}.template" "$1.running"
-	check "pod $1 is live" wait_for curl -fs "http://$host:808$number/livez"
+	check "pod $1 is live" wait_for probe liveness "$1"
 }
 
 # stop_pod SIGNAL NAME
@@ -79,7 +89,7 @@ stop_pod() {
 }
 
 is_ready() {
-	curl -fs "http://$host:808$(number_of "$1")$(cat probe)" >/dev/null
+	probe readiness "$1"
 }
 
 # As a RollingUpdate: from the last pod to the first, each when the one before is ready.
