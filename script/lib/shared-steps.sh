@@ -85,6 +85,11 @@ age_servers() {
 		ARYAVARTH=$root/build/test/aryavarth in_memory "$root/tests/ageing/run" "$1"
 }
 
+# fill_containers ROUNDS CASE...: runs the small-container test, whose stores must be on a disk.
+fill_containers() {
+	build_program && ARYAVARTH=$root/build/test/aryavarth "$root/tests/small/run" "$@"
+}
+
 # grow_stores SCALE: runs the growth test, with SCALE times its sizes. Only the smallest stores are
 # sure to fit into memory.
 grow_stores() {

@@ -2,6 +2,7 @@
 """Requests as bytes, sent over one connection that is kept: no library corrects them on the way."""
 import re
 import socket
+import ssl
 
 from exchanges import Exchange, quoted
 
@@ -74,6 +75,10 @@ class Client:
         connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         return self.tls.wrap_socket(connection) if self.tls else connection
 
+    def open(self):
+        self.socket = self.connect()
+        self.file = self.socket.makefile("rb")
+
     def close(self):
         if self.socket:
             self.file.close()
@@ -83,12 +88,11 @@ class Client:
     def send(self, request):
         """The answer to REQUEST, as an Exchange."""
         if not self.socket:
-            self.socket = self.connect()
-            self.file = self.socket.makefile("rb")
+            self.open()
         self.count += 1
         try:
             self.socket.sendall(request.bytes())
-        except (BrokenPipeError, ConnectionResetError):
+        except (BrokenPipeError, ConnectionResetError, ssl.SSLEOFError):
             pass  # it may have answered, and closed, before it had taken everything
         try:
             answer = self._receive(request)

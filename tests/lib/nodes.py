@@ -211,18 +211,21 @@ class Node:
     def admin_url(self):
         return self.url.replace("//", f"//x:{ADMIN}@")
 
+    def command_line(self):
+        tokens = ("--tokens", self.site.tokens, *USER_RATES) if self.site.tokens else ()
+        return [self.program, "serve", "--dir", self.dir, "--listen", self.address, *tokens,
+                "--threads", "1", "--idle-timeout-ms", "1h", *self.options]
+
     def start(self, *more_options):
         """Does not wait for the server; serve() does."""
         assert not self.is_up, f"node {self.name} is started twice"
         self.client.close()
         self.client.address = HOST, self.port
-        tokens = ("--tokens", self.site.tokens, *USER_RATES) if self.site.tokens else ()
         with open(self.log, "ab") as log:
             self.log_offset = log.tell()
             self.process = subprocess.Popen(
-                [self.program, "serve", "--dir", self.dir, "--listen", self.address, *tokens,
-                 "--threads", "1", "--idle-timeout-ms", "1h", *self.options, *more_options],
-                env=self.site.env | self.env, stdin=subprocess.DEVNULL, stderr=log)
+                [*self.command_line(), *more_options], env=self.site.env | self.env,
+                stdin=subprocess.DEVNULL, stderr=log)
         self.is_up = True
         return self
 

@@ -1,0 +1,349 @@
+# SPDX-License-Identifier: MIT
+"""The phases of a server in a small container: cases.py PROGRAM SEED ROUNDS KIND:MIB:KEY-BYTES...
+
+Each case is one test."""
+import collections
+import concurrent.futures
+import contextlib
+import pathlib
+import random
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+import traceback
+
+from cgroups import Container
+from contained import FULL, MIB, Caller, Contained, Refused, retry
+from failures import expect_equal, wait_for
+from mix import HEAVY, SHARED_KEY, SHARED_VALUE, USER_LINES, WEIGHTS, User, compact_json
+from nodes import Site, next_address
+from traffic import Certificate
+
+USERS = 200
+# The default limits of one request.
+VALUE_BYTES_MAX, BATCH_BYTES_MAX, BATCH_CHANGES_MAX, PATCH_BYTES_MAX = 64 * MIB, 4 * MIB, 10000, MIB
+BATCH_KEYS = [f"shared/batch/{i:04}" for i in range(BATCH_CHANGES_MAX)]
+# What a key takes beside its length, by the manual.
+KEY_OVERHEAD_BYTES = 48
+# The keys of the fill take turns among so many prefixes. So a prefix delete frees no whole page.
+PREFIXES = 8
+
+
+def set_lines(keys, value):
+    return "".join(f'{{"cmd":"Set","key":"{key}","value":"{value}"}}\n' for key in keys).encode()
+
+
+@contextlib.contextmanager
+def repeating(steps, pause):
+    """Repeats each of STEPS in a thread of its own. Only the first failure is reported."""
+    done, failed = threading.Event(), threading.Event()
+
+    def repeat(step):
+        try:
+            while not done.wait(pause):
+                step()
+        except Exception:
+            if not failed.is_set():
+                failed.set()
+                raise
+
+    threads = [threading.Thread(target=repeat, args=[step], daemon=True) for step in steps]
+    for thread in threads:
+        thread.start()
+    try:
+        yield
+    except BaseException:
+        failed.set()
+        raise
+    finally:
+        done.set()
+    for thread in threads:
+        thread.join()
+
+
+def in_parallel(jobs):
+    with concurrent.futures.ThreadPoolExecutor(8) as pool:
+        list(pool.map(lambda job: job(), jobs))
+
+
+class Case:
+    def __init__(self, site, cleanup, name, seed):
+        kind, mib, key_bytes = name.split(":")
+        self.site, self.name, self.random = site, name, random.Random(f"{seed} {name}")
+        self.limit, self.key_bytes, self.is_cache = int(mib) * MIB, int(key_bytes), kind == "cache"
+        site.is_checked = False
+        site.set_tokens(USER_LINES)
+        certificate = Certificate(site)
+        self.nodes = [
+            certificate.secure(Contained(site, f"{kind}{i}", Container(cleanup, i, self.limit),
+                                         *options))
+            for i, options in enumerate(self.options_of_nodes(kind))]
+        self.users = [User(self.nodes, seed, i, self.is_cache) for i in range(USERS)]
+        self.filled = 0  # the keys of the fill that were acknowledged
+        self.counts = []  # of each prefix after the fill, in which a refused import has a share
+
+    def options_of_nodes(self, kind):
+        if kind != "cluster":
+            # The cache is so large that only its memory makes it evict.
+            return [{"node": (), "cache": ("--cache-bytes", str(32 * self.limit))}[kind]]
+        peers = [next_address() for _ in range(3)]
+        key = self.site.save("peer.key", self.site.run("cluster-key").stdout)
+        pathlib.Path(key).chmod(0o600)
+        return [("--peers", ",".join(peers), "--peer-address", peer, "--peer-key", key)
+                for peer in peers]
+
+    def say(self, text):
+        print(f"  {self.name}: {text}", flush=True)
+
+    def ask(self, method, target, body=None, node=None, headers=None):
+        """An idempotent request of the operator."""
+        with contextlib.closing(Caller([node] if node else self.nodes, random)) as caller:
+            return retry(f"{method} {target}", lambda: caller.ask(method, target, body, headers))
+
+    def run(self, rounds):
+        with repeating([node.probe for node in self.nodes], 0.25), \
+                repeating([node.sample for node in self.nodes], 0.02):
+            self.run_phases(self.start, self.fill)
+            with repeating([user.step for user in self.users], 0):
+                for _ in range(rounds):
+                    phases = [self.bursts, self.jobs, self.kill, self.restart]
+                    self.run_phases(*self.random.sample(phases, len(phases)))
+                self.run_phases(self.every_kind)
+            self.run_phases(self.audit, self.largest_value, self.largest_transaction,
+                            self.largest_patch, self.make_room)
+        self.say(f"the slowest /livez took {max(node.slowest_probe for node in self.nodes):.1f} s")
+
+    def run_phases(self, *phases):
+        for phase in phases:
+            start = time.monotonic()
+            for node in self.nodes:
+                node.peak = 0, 0
+            try:
+                phase()
+            finally:
+                anonymous, sockets = max((node.peak for node in self.nodes), key=sum)
+                self.say(f"{phase.__name__:20}{time.monotonic() - start:5.1f} s, peak "
+                         f"{anonymous / MIB:.1f} MiB anonymous + {sockets / MIB:.1f} MiB sockets")
+
+    def expect_ready(self):
+        for node in self.nodes:
+            self.ask("GET", "/readyz", node=node).expect(200)
+
+    def start(self):
+        """Also creates the keys that later phases overwrite."""
+        for node in self.nodes:
+            node.start()
+        self.expect_ready()
+        self.ask("POST", "/changes", set_lines([*BATCH_KEYS, "largest"], "1")).expect(200)
+        self.ask("POST", "/changes", b"".join(map(User.first_lines, self.users))).expect(200)
+        self.ask("PUT", SHARED_KEY, SHARED_VALUE).expect(201, 204)
+
+    def key(self, number):
+        return f"fill/{number % PREFIXES}/{number:08}".ljust(self.key_bytes, "k")
+
+    def keys_in(self, index_bytes):
+        return index_bytes // (self.key_bytes + KEY_OVERHEAD_BYTES)
+
+    def add_keys(self, count):
+        """Returns whether the server has taken all."""
+        lines = set_lines(map(self.key, range(self.filled, self.filled + count)), "good")
+        if self.ask("POST", "/changes", lines).expect(200, FULL).status != 200:
+            return False
+        self.filled += count
+        return True
+
+    def count_keys(self, node=None):
+        return [self.ask("GET", f"/keys?count&prefix=fill/{i}/", node=node).expect(200)
+                .json()["count"] for i in range(PREFIXES)]
+
+    def fill(self):
+        count = self.keys_in(2 * MIB)
+        if self.is_cache:
+            while self.filled < self.keys_in(self.limit):
+                assert self.add_keys(count), "the cache refuses keys"
+            assert self.ask("GET", "/stats").json()["evicted"] > 0, "the cache evicts nothing"
+            self.ask("PUT", SHARED_KEY, SHARED_VALUE).expect(201, 204)
+        else:
+            while count > 0:
+                if not self.add_keys(count):
+                    count //= 8
+        self.counts = self.count_keys()
+        assert self.is_cache or sum(self.counts) >= self.filled, (self.counts, self.filled)
+        self.expect_ready()
+        self.check_share()
+
+    def check_share(self):
+        text = self.ask("GET", "/metrics").expect(200).body.decode()
+        metrics = dict(re.findall(r"^aryavarth_memory_(\w+) (\d+)$", text, re.M))
+        expect_equal(int(metrics["limit_bytes"]), self.limit)
+        share, keys = int(metrics["keys_bytes"]) / self.limit, sum(self.counts)
+        self.say(f"{keys} keys fit, and the index has {share:.1%} of the memory")
+        # A cache has just evicted some keys.
+        least = (0.85 if self.limit >= 1024 * MIB else 0.5) * (0.9 if self.is_cache else 1)
+        assert share >= least, f"the index has less than {least:.0%} of the memory"
+        promised = self.keys_in(self.limit - 28 * MIB - self.limit // 20)
+        assert keys >= 0.8 * promised, f"the manual promises about {promised} keys"
+
+    def order(self, kind, users):
+        for user in users:
+            user.orders.put(kind)
+        wait_for(f"each {kind.__name__} has ended",
+                 lambda: not any(user.orders.unfinished_tasks for user in users))
+
+    def bursts(self):
+        """All users send the same kind of request at once."""
+        for kind in [User.upload, *self.random.sample(HEAVY[1:], 2)]:
+            self.say("a burst of " + kind.__name__)
+            self.order(kind, self.users)
+
+    def jobs(self):
+        # A cache keeps no history.
+        in_parallel([self.compact, lambda: retry("a backup", self.back_up),
+                     *[self.undo] * (not self.is_cache)])
+
+    def compact(self):
+        node = self.random.choice(self.nodes)
+        expect_equal(self.ask("POST", "/compact", b"", node).expect(200).json()["result"], "ok")
+
+    def back_up(self):
+        folder = pathlib.Path(self.site.folder, "backup")
+        done = self.site.run("backup", str(folder), "--server",
+                             ",".join(node.admin_url for node in self.nodes), statuses=(0, 3))
+        if done.returncode != 0:
+            raise Refused(done.said)
+        keys = subprocess.run(["grep", "-rho", '"key":"fill/1/[0-9]*', folder], check=True,
+                              capture_output=True).stdout.split()
+        if not self.is_cache:
+            expect_equal(len(set(keys)), self.counts[1])
+        shutil.rmtree(folder)
+
+    def undo(self):
+        keys = [self.key(i * PREFIXES) for i in range(self.keys_in(2 * MIB))]
+        revision = self.ask("GET", "/changes?after=now").expect(200).lines()[-1]["seq"]
+        self.ask("POST", "/changes", set_lines(keys, "bad")).expect(200)
+        plan = self.ask("GET", f"/changes?undo={revision}&prefix=fill/0/").expect(200)
+        expect_equal(sorted((line["key"], line["value"]) for line in plan.lines()[:-1]),
+                     [(key, "good") for key in keys])
+        self.ask("POST", "/changes", plan.body).expect(200)
+        self.expect_value(keys[-1], b"good")
+
+    def kill(self):
+        """Kills the leader, which has begun a compaction."""
+        node = self.nodes[0] if len(self.nodes) == 1 else wait_for("a node leads", self.find_leader)
+        self.ask("POST", "/compact", b"", node, {"Prefer": "respond-async"}).expect(200, 202)
+        time.sleep(self.random.random())
+        node.kill()
+        node.start()
+        self.expect_ready()
+
+    def find_leader(self):
+        peer = self.ask("GET", "/cluster").expect(200).json()["leader"]
+        return next((node for node in self.nodes if peer in node.options), None)
+
+    def restart(self):
+        node = self.random.choice(self.nodes)
+        node.stop()
+        node.start()
+        self.expect_ready()
+
+    def every_kind(self):
+        """A server that refuses everything gives no wrong response either."""
+        def succeed(kind):
+            if not any(user.successes[kind] for user in self.users):
+                self.order(kind, self.random.sample(self.users, 5))
+                raise Refused("each one was refused")
+
+        for kind in WEIGHTS:
+            retry(kind.__name__, lambda: succeed(kind))
+
+    def audit(self):
+        refusals = sum((user.refusals for user in self.users), collections.Counter())
+        self.say(f"{sum(user.successes.total() for user in self.users)} steps of users succeeded" +
+                 "".join(f"; {reason}: {count}" for reason, count in refusals.most_common()))
+        for user in self.users:
+            user.close()
+        in_parallel(user.check_keys for user in self.users)
+        for node in self.nodes * (not self.is_cache):
+            expect_equal(self.count_keys(node), self.counts)
+
+    def expect_value(self, key, value):
+        reply = self.ask("GET", "/keys/" + key).expect(200)
+        assert reply.body == value, reply
+
+    def largest_value(self):
+        value = self.random.randbytes(VALUE_BYTES_MAX)
+        self.ask("PUT", "/keys/largest", value).expect(201, 204)
+        self.expect_value("largest", value)
+
+    def largest_transaction(self):
+        """The limit counts the records, so the values shrink until they fit."""
+        for overhead in range(60, 300, 20):
+            value = "v" * (BATCH_BYTES_MAX // BATCH_CHANGES_MAX - overhead)
+            reply = self.ask("POST", "/changes", compact_json(
+                [{"cmd": "Set", "key": key, "value": value} for key in BATCH_KEYS]))
+            if reply.outcome() != "413 batch-too-large":
+                break
+        expect_equal(len(reply.expect(200).json()["seqs"]), BATCH_CHANGES_MAX)
+        self.expect_value(BATCH_KEYS[-1], value.encode())
+
+    def largest_patch(self):
+        names = [f"{i:05x}" for i in range((PATCH_BYTES_MAX - 1) // len('"00000":1,'))]
+        document, patch = (compact_json(dict.fromkeys(names, value)) for value in (1, 2))
+        self.ask("PUT", "/keys/largest", document).expect(201, 204)
+        self.ask("PATCH", "/keys/largest", patch).expect(200)
+        self.expect_value("largest", patch)
+
+    def make_room(self):
+        """New keys of another length get at least half of the memory that a delete frees."""
+        self.ask("DELETE", "/keys?prefix=fill/2/").expect(200)
+        expect_equal(self.count_keys()[2], 0)
+        freed = self.counts[2] * self.key_bytes
+        self.key_bytes += 20
+
+        def add_keys():
+            if not self.add_keys(self.keys_in(freed // 2)):
+                raise Refused(FULL)
+
+        retry("an import of new keys", add_keys)
+        self.expect_value(self.key(self.filled - 1), b"good")
+
+
+def passes(program, seed, rounds, name):
+    try:
+        with contextlib.ExitStack() as cleanup, Site(program) as site:
+            Case(site, cleanup, name, seed).run(rounds)
+    except AssertionError as error:
+        traceback.print_exc(file=sys.stdout)
+        print(f"seed {seed} FAILED: {name}: {error}", flush=True)
+        return False
+    print(f"seed {seed} ok: {name}", flush=True)
+    return True
+
+
+def find_disk():
+    """Returns a folder for the stores. Files in memory would count against the limit."""
+    for folder in tempfile.gettempdir(), "/var/tmp":
+        if subprocess.check_output(["stat", "-fc%T", folder]).strip() not in (b"tmpfs", b"ramfs"):
+            return folder
+    raise OSError("neither TMPDIR nor /var/tmp is on a disk")
+
+
+def main(program, seed, rounds, *names):
+    try:
+        tempfile.tempdir = find_disk()
+        with contextlib.ExitStack() as cleanup:
+            subprocess.run(Container(cleanup, "trial", 64 * MIB).wrap("true"), check=True)
+    except (OSError, subprocess.CalledProcessError) as error:
+        print(f"skipped: cannot make a container: {error}")
+        return 0
+    verdicts = [passes(program, seed, int(rounds), name) for name in names]
+    print(f"{sum(verdicts)} passed, {verdicts.count(False)} failed")
+    return not all(verdicts)
+
+
+if __name__ == "__main__":
+    sys.exit(main(*sys.argv[1:]))
