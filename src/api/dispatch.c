@@ -46,6 +46,8 @@ struct ary_api *ary_api_create(const struct ary_api_options *options)
 	atomic_init(&api->has_data, !options->awaits_data);
 	ary_budget_init(&api->flight_bytes, options->flight_bytes_max);
 	ary_budget_init(&api->long_body_bytes, options->flight_bytes_max / 2);
+	ary_budget_follow(&api->flight_bytes, ARY_MEMORY_BODIES, 1);
+	ary_budget_follow(&api->long_body_bytes, ARY_MEMORY_BODIES, 2);
 	ary_budget_init(&api->watchers, options->watchers_max);
 	api->rate = ary_rate_create(options->env);
 	api->refusals = ary_refusals_create();
@@ -212,7 +214,7 @@ static void refuse_bytes(struct ary_api *api, struct ary_call *call)
 	(void)ary_problem_respond(call, ARY_PROBLEM_TOO_MANY_BYTES,
 				  "%llu of %llu bytes%s are in use",
 				  (unsigned long long)ary_budget_used(budget),
-				  (unsigned long long)budget->max,
+				  (unsigned long long)ary_budget_max(budget),
 				  is_long ? " for long bodies" : "");
 }
 

@@ -124,7 +124,8 @@ static enum ary_step take_bytes(struct ary_call *call, uint64_t bytes)
 	if (!ary_budget_take(batch->budget, bytes))
 		return ary_problem_respond(call, ARY_PROBLEM_TOO_MANY_BYTES,
 					   "%" PRIu64 " of %" PRIu64 " bytes are in use",
-					   ary_budget_used(batch->budget), batch->budget->max);
+					   ary_budget_used(batch->budget),
+					   ary_budget_max(batch->budget));
 	batch->taken_bytes += bytes;
 	return ARY_STEP_GO_ON;
 }

@@ -42,9 +42,10 @@ struct import_job {
 	bool is_too_large; /* a value has exceeded the caller's quota */
 	bool awaits_data;  /* the store does, and no line of a restore has come yet */
 	bool has_begun;	   /* the body has had a byte other than white space */
-	/* the memory budget for long bodies, if this import has taken ARY_IMPORTER_BASE_BYTES from
+	/* the memory budget for long bodies, if this import has taken `base_bytes` from
 	 * it; else NULL */
 	struct ary_budget *long_bodies;
+	uint64_t base_bytes;
 	_Atomic uint64_t user_bytes; /* the importer's memory, if the caller is a user; else 0 */
 	uint64_t counted_bytes;	     /* `user_bytes` as of the last count_memory */
 };
@@ -67,7 +68,7 @@ static void free_job(void *work)
 	ary_grant_unref(job->charged);
 	ary_placements_release(job->placements);
 	if (job->long_bodies != NULL)
-		ary_budget_give(job->long_bodies, ARY_IMPORTER_BASE_BYTES);
+		ary_budget_give(job->long_bodies, job->base_bytes);
 	free(job);
 }
 
@@ -153,9 +154,13 @@ static void limit_memory(struct import_job *job, struct ary_importer_options *op
 		/* A grant that the client has narrowed is new for each request. */
 		job->charged = ary_grant_ref(grant->parent != NULL ? grant->parent : grant);
 		options->caller_bytes = &job->charged->import_bytes;
-		bytes_max = options->budget->max / 16 * 7;
+		/* Where memory is short, a token's only import may still have long lines. */
+		bytes_max = atomic_load(options->caller_bytes) == 0
+				    ? options->budget->max
+				    : ary_budget_max(options->budget);
+		bytes_max = bytes_max / 16 * 7;
 	}
-	options->caller_bytes_max = ary_max_u64(bytes_max, UINT64_C(2) * ARY_IMPORTER_BASE_BYTES);
+	options->caller_bytes_max = ary_max_u64(bytes_max, 2 * ary_importer_base_bytes());
 }
 
 struct ary_importer_options ary_changes_importer_options(struct ary_api *api, struct ary_call *call)
@@ -220,7 +225,8 @@ static enum ary_step begin_body(struct ary_api *api, struct ary_call *call)
 	if (step != ARY_STEP_GO_ON)
 		return step;
 	job = call->work;
-	if (!ary_budget_take(ary_api_long_body_bytes(api), ARY_IMPORTER_BASE_BYTES))
+	job->base_bytes = ary_importer_base_bytes();
+	if (!ary_budget_take(ary_api_long_body_bytes(api), job->base_bytes))
 		return ary_problem_respond(
 			call, ARY_PROBLEM_TOO_MANY_BYTES,
 			"large request bodies already use their half of --flight-bytes-max");

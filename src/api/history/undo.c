@@ -340,8 +340,8 @@ enum ary_step ary_undo_begin(struct ary_api *api, struct ary_call *call)
 	stream->request.find = begin_changes;
 	stream->options.budget = ary_api_flight_bytes(api);
 	stream->options.bytes_max = ary_rate_stream_bytes_max(call);
-	stream->reservation =
-		ary_undo_reserve_take(&api->rate->undo_reserve, call, stream->options.budget->max);
+	stream->reservation = ary_undo_reserve_take(&api->rate->undo_reserve, call,
+						    ary_budget_max(stream->options.budget));
 	stream->options.bytes_min = stream->reservation.bytes_min;
 	if (call->grant != NULL) {
 		stream->grant = ary_grant_ref(call->grant);

@@ -180,14 +180,16 @@ static uint64_t share_bytes(const struct ary_call *call)
 {
 	const struct ary_rate_usage *usage = &call->usage;
 
-	return usage->streams_max > 0 ? usage->api->options.flight_bytes_max / FLIGHT_SHARES : 0;
+	return usage->streams_max > 0 ? ary_budget_max(&usage->api->flight_bytes) / FLIGHT_SHARES
+				      : 0;
 }
 
+/* This decides a user's longest line, so it does not shrink with the memory. */
 uint64_t ary_rate_import_bytes_max(const struct ary_call *call)
 {
-	uint64_t share = share_bytes(call);
+	uint64_t share = call->usage.api->options.flight_bytes_max / FLIGHT_SHARES;
 
-	return share > 0 ? 2 * ary_max_u64(share, ARY_IMPORTER_BASE_BYTES) : 0;
+	return call->usage.streams_max > 0 ? 2 * ary_max_u64(share, ARY_IMPORTER_BASE_BYTES) : 0;
 }
 
 uint64_t ary_rate_stream_bytes_max(const struct ary_call *call)

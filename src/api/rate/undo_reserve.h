@@ -30,7 +30,7 @@ struct ary_undo_reservation {
 	uint64_t bytes_min;
 };
 
-/* Takes a slot for CALL, if there is one. BUDGET_BYTES is --flight-bytes-max. The result borrows
+/* Takes a slot for CALL, if there is one. BUDGET_BYTES is the maximum now. The result borrows
  * RESERVE. */
 struct ary_undo_reservation ary_undo_reserve_take(struct ary_undo_reserve *reserve,
 						  const struct ary_call *call,

@@ -9,6 +9,7 @@
  *
  * The parts of an unfinished upload cannot be evicted. If uploads filled the cache together, none
  * could finish. So beyond half of the size, only one upload goes on at a time. */
+#include "base/memory/memory.h"
 #include "base/number.h"
 #include "log/json_string.h"
 #include "store/cache/cache_private.h"
@@ -45,7 +46,7 @@ static bool fits_locked(const struct ary_store *store, const struct ary_write *w
 	uint64_t bytes = cache->queued_bytes + write->queue_bytes;
 	if (cache->queued_bytes == 0)
 		return cache->usage.room_bytes > 0;
-	return bytes <= store->options.queue_bytes_max &&
+	return bytes <= ary_memory_fit(ARY_MEMORY_QUEUE, store->options.queue_bytes_max) &&
 	       bytes * ARY_JSON_ESCAPE_BYTES_MAX <= cache->usage.room_bytes;
 }
 

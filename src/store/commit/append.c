@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/diag.h"
+#include "base/memory/memory.h"
 #include "base/number.h"
 #include "store/commit/watermark_file.h"
 #include "store/core/expiry.h"
@@ -212,6 +213,12 @@ static void empty_lines(struct ary_committer *committer)
 	    committer->short_groups >= ARY_APPEND_SHORT_GROUPS)
 		ary_buf_release(lines);
 	lines->size = 0;
+}
+
+void ary_append_trim(struct ary_store *store)
+{
+	if (store->committer.lines.capacity > ary_memory_cap(ARY_MEMORY_QUEUE))
+		ary_buf_release(&store->committer.lines);
 }
 
 enum ary_status ary_append_begin(struct ary_store *store, struct ary_append *append,

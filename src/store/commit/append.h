@@ -20,6 +20,9 @@
  * if it has grown beyond ARY_APPEND_KEPT_BYTES. */
 enum { ARY_APPEND_KEPT_BYTES = 4 << 20, ARY_APPEND_SHORT_GROUPS = 64 };
 
+/* Frees that buffer at once if it exceeds the memory cap of the queue. Call it between groups. */
+void ary_append_trim(struct ary_store *store);
+
 /* How far the store's seq jumps ahead if clients may have seen seqs that the log lacks. The jump
  * keeps those seqs from being reused. There are two cases:
  *

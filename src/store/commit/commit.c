@@ -47,6 +47,7 @@
 #include <inttypes.h>
 
 #include "base/diag.h"
+#include "base/memory/memory.h"
 #include "base/number.h"
 #include "env/latch.h"
 #include "store/commit/append.h"
@@ -91,19 +92,24 @@ static bool is_empty_locked(const struct ary_store *store) ARY_REQUIRES(&store->
 	return store->queue.writes.count + store->queue.parts.count == 0;
 }
 
+/* The size of a full group. Its lines are longer, by base64 and escapes, and must fit the cap. */
+static uint64_t group_bytes_max(const struct ary_store *store)
+{
+	return ary_min_u64(store->options.batch_bytes_max, ary_memory_cap(ARY_MEMORY_QUEUE) / 4);
+}
+
 /* Whether enough is queued to wake the commit thread. Normally one write is enough. While the
  * thread delays a commit to get a larger group, it needs `queue->wanted` writes, or the bytes of a
  * full group. */
 static bool is_enough_locked(const struct ary_store *store) ARY_REQUIRES(&store->queue.lock)
 {
 	const struct ary_queue *queue = &store->queue;
-	uint64_t bytes_max = store->options.batch_bytes_max;
 	/* While the commit thread waits for upload parts, any other write ends the wait: that write
 	 * will not share a group with the parts. */
 	if (queue->wants_parts)
 		return queue->writes.count > 0 || queue->parts.count >= queue->wanted ||
-		       queue->part_bytes >= bytes_max;
-	return queue->writes.count >= queue->wanted || queue->bytes >= bytes_max;
+		       queue->part_bytes >= group_bytes_max(store);
+	return queue->writes.count >= queue->wanted || queue->bytes >= group_bytes_max(store);
 }
 
 static void add_locked(struct ary_store *store, struct ary_write *write)
@@ -123,6 +129,15 @@ void ary_commit_enqueue(struct ary_store *store, struct ary_write *write)
 	ary_mutex_unlock(&store->queue.lock);
 }
 
+/* Whether the queue lacks room for BYTES. A queued write borrows its request's memory, so the cap
+ * may be exceeded by one write. Otherwise any small write would keep the largest batch out. */
+static bool is_full_locked(const struct ary_store *store, uint64_t bytes)
+	ARY_REQUIRES(&store->queue.lock)
+{
+	return store->queue.bytes + bytes > store->options.queue_bytes_max ||
+	       store->queue.bytes >= ary_memory_cap(ARY_MEMORY_QUEUE);
+}
+
 /* Adds WRITE to the queue. SHUTDOWN if the store is closing. BUSY if the queue is full
  * (backpressure). The writes of an upload never get BUSY, because their client may already have
  * sent a GiB. Nor do writes with `is_bounded`. For both kinds the caller limits the memory. */
@@ -134,7 +149,7 @@ static enum ary_status enqueue_locked(struct ary_store *store, struct ary_write 
 	if (queue->stopping)
 		return ARY_SHUTDOWN;
 	if (write->upload == NULL && !write->is_bounded && queue->bytes > 0 &&
-	    queue->bytes + bytes > store->options.queue_bytes_max)
+	    is_full_locked(store, bytes))
 		return ARY_BUSY;
 	add_locked(store, write);
 	return ARY_OK;
@@ -256,7 +271,7 @@ static uint64_t part_bytes_max_locked(const struct ary_store *store)
 	ARY_REQUIRES(&store->queue.lock)
 {
 	static const uint64_t NS_PER_BYTE = 10;
-	uint64_t bytes_max = store->options.batch_bytes_max;
+	uint64_t bytes_max = group_bytes_max(store);
 	if (is_quiet_locked(store))
 		return bytes_max;
 	return ary_min_u64(store->committer.plain_sync_ns / NS_PER_BYTE, bytes_max);
@@ -272,7 +287,7 @@ static struct taken take_locked(struct ary_store *store) ARY_REQUIRES(&store->qu
 	struct taken taken = {.is_step_first = store->is_replicated};
 	if (queue->writes.count == 0 || committer->group_parts == 0)
 		take_from(&queue->parts, &taken, &taken.part_bytes, part_bytes_max_locked(store));
-	take_from(&queue->writes, &taken, &taken.bytes, store->options.batch_bytes_max);
+	take_from(&queue->writes, &taken, &taken.bytes, group_bytes_max(store));
 	if (taken.writes.count > 0) {
 		committer->group_parts = taken.parts;
 		committer->small_writes = taken.small_writes;
@@ -422,6 +437,7 @@ static bool commit_group(struct ary_store *store, const struct taken *taken)
 	store->queue.bytes -= taken->bytes;
 	store->queue.part_bytes -= taken->part_bytes;
 	ary_mutex_unlock(&store->queue.lock);
+	ary_append_trim(store);
 	answer(&committer->times, taken->writes.first);
 	store->callbacks.consider_compaction(store);
 	return true;
@@ -474,6 +490,7 @@ static void run_replicator(struct ary_store *store, bool is_woken)
 	if (replicator == NULL || (!is_woken && now_ns < committer->replicator_due_ns))
 		return;
 	uint64_t rest_ms = replicator->run(replicator->context);
+	ary_append_trim(store);
 	committer->replicator_due_ns = now_ns + rest_ms * UINT64_C(1000000);
 }
 

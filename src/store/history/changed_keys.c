@@ -77,7 +77,7 @@ static bool reserve_budget(struct ary_changed_keys *keys)
 {
 	struct ary_budget *budget = keys->budget;
 	while (budget != NULL && keys->taken_bytes < keys->bytes) {
-		if (!ary_budget_fits(budget, budget->max / 2 + STEP_BYTES) ||
+		if (!ary_budget_fits(budget, ary_budget_max(budget) / 2 + STEP_BYTES) ||
 		    !ary_budget_take(budget, STEP_BYTES))
 			return false;
 		keys->taken_bytes += STEP_BYTES;
@@ -138,7 +138,7 @@ static enum ary_status visit_now(void *context, const struct ary_history_line *l
 		 * would have to collect the keys in too many ranges, and would read all changes
 		 * again for each range. */
 		if (!is_overfull(keys) && keys->bytes_min == 0 &&
-		    keys->taken_bytes < keys->budget->max / 8)
+		    keys->taken_bytes < ary_budget_max(keys->budget) / 8)
 			return ary_fail(err, ARY_BUSY,
 					"other requests use the memory for the changed keys");
 		if (!drop_last(keys))

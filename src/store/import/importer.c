@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/memory/memory.h"
 #include "base/number.h"
 #include "change/restoring.h"
 #include "store/commit/precondition.h"
@@ -24,6 +25,11 @@ enum {
 };
 
 /* ---- Memory ---- */
+
+uint64_t ary_importer_base_bytes(void)
+{
+	return ary_min_u64(ARY_IMPORTER_BASE_BYTES, ary_memory_cap(ARY_MEMORY_BODIES) / 8);
+}
 
 enum ary_status ary_importer_charge(struct ary_importer *importer, uint64_t bytes,
 				    struct ary_error *err)
@@ -60,12 +66,13 @@ enum ary_status ary_importer_open(const struct ary_importer_options *options,
 	if (importer == NULL)
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for changes");
 	importer->options = *options;
+	importer->base_bytes = ary_importer_base_bytes();
 	enum ary_status status = ARY_OK;
 	if (!ary_buf_append(&importer->by, options->by))
 		status = ary_fail(err, ARY_NO_MEMORY, "no memory for changes");
 	importer->options.by = ary_buf_view(&importer->by);
 	if (status == ARY_OK)
-		status = ary_importer_charge(importer, ARY_IMPORTER_BASE_BYTES, err);
+		status = ary_importer_charge(importer, importer->base_bytes, err);
 	if (status != ARY_OK) {
 		ary_buf_release(&importer->by);
 		free(importer);

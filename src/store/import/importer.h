@@ -46,6 +46,10 @@
  * lines. */
 enum { ARY_IMPORTER_BASE_BYTES = 4 * 1024 * 1024 };
 
+/* ARY_IMPORTER_BASE_BYTES, or less while memory is short. An importer that opens then has fewer
+ * writes in flight. */
+uint64_t ary_importer_base_bytes(void);
+
 struct ary_importer;
 
 struct ary_importer_options {

@@ -22,7 +22,6 @@ enum {
 	ARY_IMPORTER_WRITES_MAX = 2048,
 	/* After so many writes, the importer yields: an event loop serves its other clients. */
 	ARY_IMPORTER_STEP_WRITES = 128,
-	ARY_IMPORTER_BYTES_MAX = 2 * 1024 * 1024, /* total size of the writes in flight */
 	/* Longer values are stored in parts. */
 	ARY_IMPORTER_PLAIN_BYTES_MAX = 1024 * 1024,
 };
@@ -147,6 +146,7 @@ struct ary_importer {
 	struct ary_buf by;		   /* the writes' author; `options.by` points to it */
 	struct ary_importer_report report; /* the statistics, except those in `results` */
 	struct ary_buf scratch;
+	uint64_t base_bytes;	/* ary_importer_base_bytes at the open */
 	uint64_t charged_bytes; /* total bytes charged to the budget */
 	/* how much of `charged_bytes` is for buffering the current line, if that line is long */
 	uint64_t line_bytes;

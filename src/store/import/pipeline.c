@@ -30,10 +30,20 @@ static void poll_results(struct ary_importer *importer)
 	ary_mutex_unlock(&results->lock);
 }
 
+static uint64_t window_writes(const struct ary_importer *importer)
+{
+	return importer->base_bytes / (ARY_IMPORTER_BASE_BYTES / ARY_IMPORTER_WRITES_MAX);
+}
+
+static uint64_t window_bytes(const struct ary_importer *importer)
+{
+	return importer->base_bytes / 2;
+}
+
 static bool has_room(const struct ary_importer *importer)
 {
-	return importer->sent_count - importer->seen_count < ARY_IMPORTER_WRITES_MAX &&
-	       importer->sent_bytes - importer->seen_bytes < ARY_IMPORTER_BYTES_MAX;
+	return importer->sent_count - importer->seen_count < window_writes(importer) &&
+	       importer->sent_bytes - importer->seen_bytes < window_bytes(importer);
 }
 
 bool ary_importer_has_room(struct ary_importer *importer)
@@ -250,8 +260,8 @@ void ary_importer_await(struct ary_importer *importer, void (*wake)(void *contex
 	bool drains = importer->pending != ARY_IMPORTER_NOTHING || importer->has_ended;
 	/* Wakes the importer when half of its writes in flight are done, so that the commit thread
 	 * never runs out of work. */
-	uint64_t left_count = drains ? 0 : ARY_IMPORTER_WRITES_MAX / 2;
-	uint64_t left_bytes = drains ? 0 : ARY_IMPORTER_BYTES_MAX / 2;
+	uint64_t left_count = drains ? 0 : window_writes(importer) / 2;
+	uint64_t left_bytes = drains ? 0 : window_bytes(importer) / 2;
 
 	importer->step_begin = importer->sent_count;
 	if (!drains && has_room(importer)) {

@@ -3,6 +3,7 @@
 /* Tier: tsan */
 #include <string.h>
 
+#include "base/memory/memory.h"
 #include "lib/store/fixture.h"
 #include "lib/test.h"
 #include "store/commit/append.h"
@@ -49,4 +50,16 @@ TEST(the_buffer_shrinks_only_after_many_short_groups_in_a_row)
 	}
 	assert_in_range(capacity_after_short_groups(test, 3), 1, VALUE_BYTES);
 	store_test_expect_filled(test, 3);
+}
+
+TEST(the_buffer_is_freed_at_once_if_memory_is_short)
+{
+	struct store_test *test = *state;
+
+	store_test_open(test);
+	ary_memory_set_limit(32 << 20, 0);
+	(void)ary_memory_set_index_bytes(32 << 20);
+	write_long_group(test);
+	ary_memory_set_limit(0, 0);
+	assert_in_range(capacity_after_short_groups(test, 1), 1, VALUE_BYTES);
 }
