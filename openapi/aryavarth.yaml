@@ -7609,6 +7609,9 @@ components:
         changed, unless the problem has `deleted` or `line`. After POST `/compact`, `out-of-memory` can also mean that
         the compaction is finished and only its report is missing.
 
+        `overloaded` also concerns reads of keys (load shedding), once they have queued for seconds. Health probes,
+        reports and `/changes` are never shed.
+
         `jwks-unavailable` concerns any request with a JWT whose key the server lacks and cannot fetch now.
 
         `too-many-bytes` concerns bodies and values only. If the announced length does not fit, the response comes

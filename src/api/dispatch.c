@@ -24,6 +24,7 @@
 #include "api/proxy/failover.h"
 #include "api/proxy/identity.h"
 #include "api/rate/rate.h"
+#include "api/rate/shed.h"
 #include "api/rate/throttle.h"
 #include "api/routes.h"
 #include "base/alloc.h"
@@ -50,6 +51,7 @@ struct ary_api *ary_api_create(const struct ary_api_options *options)
 	ary_budget_follow(&api->long_body_bytes, ARY_MEMORY_BODIES, 2);
 	ary_budget_init(&api->watchers, options->watchers_max);
 	api->rate = ary_rate_create(options->env);
+	api->shed = ary_shed_create();
 	api->refusals = ary_refusals_create();
 	ary_request_ids_init(&api->request_ids, options->env);
 	ary_compressor_init(&api->compressor, options->gzip_bytes_min);
@@ -71,6 +73,7 @@ void ary_api_destroy(struct ary_api *api)
 	ary_traffic_destroy(api);
 	ary_failover_destroy(api->failover);
 	ary_rate_destroy(api->rate);
+	ary_shed_destroy(api->shed);
 	ary_refusals_destroy(api->refusals);
 	ary_tokens_destroy(api->tokens);
 	ary_mutex_release(&api->tokens_lock);
@@ -282,6 +285,8 @@ enum ary_step ary_api_finish_chunk(struct ary_api *api, struct ary_call *call)
 
 static enum ary_step run_action(struct ary_api *api, struct ary_call *call)
 {
+	if (ary_shed_applies(call) && ary_shed_check(api, call) != ARY_STEP_GO_ON)
+		return ARY_STEP_RESPOND;
 	ary_consistency_note_seq(api, call);
 	return call->action->begin(api, call);
 }

@@ -225,6 +225,7 @@ static const struct ary_action remove_variants[] = {
 	{ \
 		.path = (target), \
 		.needs_store = true, \
+		.sheds_reads = true, \
 		.actions = { \
 			[ARY_GET] = {.permission = ARY_PERMISSION_READ, \
 				     .scope = ARY_SCOPE_FILTERED, \
@@ -266,6 +267,7 @@ static const struct ary_action remove_variants[] = {
 		.has_key = true, \
 		.is_base64 = (in_base64), \
 		.needs_store = true, \
+		.sheds_reads = true, \
 		.actions = { \
 			[ARY_GET] = {.permission = ARY_PERMISSION_GET, \
 				     .scope = ARY_SCOPE_KEY, \

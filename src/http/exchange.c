@@ -406,6 +406,7 @@ static enum MHD_Result handle_head(struct exchange *exchange, const char *method
 	ary_call_init(call);
 	call->http_context = exchange;
 	call->spares = &request->spares;
+	call->queue = &exchange->shared->queue;
 	call->client_fd = exchange->deadline.fd;
 	call->find_cached = find_cached;
 	call->await_key = exchange->shared->watchers != NULL ? await_key : NULL;

@@ -26,6 +26,7 @@
 #include "api/admin/access_log.h"
 #include "api/admin/request_stats.h"
 #include "api/api.h"
+#include "api/rate/shed.h"
 #include "http/accept/slots.h"
 #include "http/body.h"
 #include "http/deadline.h"
@@ -74,6 +75,7 @@ struct ary_exchanges {
 	/* A small value was read in this iteration of the event loop, so the replies to further
 	 * reads are batched (ary_finalize_defer). */
 	bool has_read_value;
+	struct ary_shed_queue queue;
 	struct ary_waiters waiters;
 	struct ary_inbound_bodies inbound;
 	struct ary_request_stats *request_stats; /* borrowed from `api` */

@@ -178,6 +178,7 @@ static void turn(struct ary_loop *loop, int wait_ms)
 	exchanges->now_ms = exchanges->now_ns / 1000000;
 	exchanges->has_changed = false;
 	exchanges->has_read_value = false;
+	ary_shed_begin_iteration(&exchanges->queue, loop->listener.backlog_ms);
 	take_connections(loop);
 	ary_deadlines_expire(&exchanges->deadlines, exchanges->now_ms);
 	ary_waiters_resume(&exchanges->waiters);

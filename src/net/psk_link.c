@@ -5,7 +5,6 @@
 #include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
-#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,6 +14,7 @@
 #include "base/alloc.h"
 #include "base/bytes.h"
 #include "base/check.h"
+#include "net/socket.h"
 
 #ifdef ARY_HAS_CLUSTER
 #include <gnutls/gnutls.h>
@@ -533,9 +533,7 @@ void ary_link_clear_timeout(struct ary_link *link)
 
 bool ary_link_is_closed(const struct ary_link *link)
 {
-	struct pollfd state = {.fd = link->fd, .events = POLLRDHUP};
-
-	return poll(&state, 1, 0) > 0;
+	return ary_net_has_peer_closed(link->fd);
 }
 
 void ary_link_shutdown(struct ary_link *link)

@@ -90,6 +90,15 @@ ARY_MUST_CHECK enum ary_status ary_net_open_dead(int *fd_out, struct ary_error *
  * the connection is broken. Does not block. */
 bool ary_net_is_at_eof(int fd);
 
+/* Whether the peer of socket FD has closed its sending direction, even if data is still unread, or
+ * the connection is broken. Does not block. */
+bool ary_net_has_peer_closed(int fd);
+
+/* Returns how long connections wait in the backlog of LISTEN_FD, from which FD was just accepted.
+ * 0: the backlog is empty now. A full backlog counts as a second at least, because a client then
+ * has to repeat its SYN. A partly full backlog counts in proportion. */
+uint64_t ary_net_backlog_ms(int listen_fd, int fd);
+
 /* Whether a read of socket FD would return at once: with data, EOF or an error. */
 bool ary_net_is_readable(int fd);
 

@@ -179,6 +179,9 @@ static enum ary_tls_state begin(struct ary_tls_connection *connection,
 		return ary_net_send_some(fd, plain_reply.data, plain_reply.size, &sent)
 			       ? shut_client(connection)
 			       : ARY_TLS_GONE;
+	/* A client that gave up in the backlog cannot finish the handshake, which is expensive. */
+	if (ary_net_has_peer_closed(fd))
+		return ARY_TLS_GONE;
 	return begin_session(connection, credentials) ? ARY_TLS_HANDSHAKE : ARY_TLS_GONE;
 }
 

@@ -176,6 +176,32 @@ TEST(an_import_of_files_comes_again_when_the_server_was_busy)
 	tmpdir_remove(&tmpdir);
 }
 
+static void shed_the_first(void *context, const struct stub_request *request,
+			   struct stub_reply *reply)
+{
+	if (request->number == 1)
+		answer_when_rested(context, request, reply);
+	else
+		stub_respond(reply, "200 OK", "ETag: \"1\"\r\n", "value");
+}
+
+TEST(a_read_that_was_shed_is_repeated_until_its_timeout)
+{
+	struct script script = {.stub = NULL};
+	struct program program;
+
+	script_start(&script, shed_the_first);
+	RUN(&script, &program, NULL, "get", "key", script.url);
+	script_expect(&program, 0, "value", NULL);
+	assert_int_equal(stub_requests(script.stub), 2);
+	script_end(&script);
+	script = (struct script){.stub = NULL};
+	script_start(&script, shed_the_first);
+	RUN(&script, &program, NULL, "get", "key", "--timeout-ms=250", script.url);
+	script_expect(&program, 3, "", "");
+	script_end(&script);
+}
+
 static void answer_with_rate(void *context, const struct stub_request *request,
 			     struct stub_reply *reply)
 {

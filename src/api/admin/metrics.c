@@ -16,6 +16,7 @@
 #include "api/proxy/await_data.h"
 #include "api/proxy/failover.h"
 #include "api/rate/rate.h"
+#include "api/rate/shed.h"
 #include "env/rusage.h"
 #include "store/placement/placement.h"
 
@@ -222,6 +223,8 @@ static void add_request_stats(struct report *report, struct ary_api *api)
 	ary_request_stats_durations(first, &durations);
 	add_histogram(report, "aryavarth_http_request_duration_seconds",
 		      "Time from the end of a request to the start of its response.", &durations);
+	add(report, "aryavarth_reads_shed_total", "counter", "Reads that got 503 in an overload.",
+	    ary_shed_count(api->shed));
 	add(report, "aryavarth_connections", "gauge", "Open connections, without watchers.",
 	    ary_request_stats_connections(first));
 	add(report, "aryavarth_watchers", "gauge", "Clients that read the change feed.",

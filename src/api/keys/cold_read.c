@@ -5,6 +5,7 @@
 #include "api/auth/tokens.h"
 #include "api/message/context.h"
 #include "api/message/problem.h"
+#include "api/rate/shed.h"
 
 enum ary_status ary_cold_read_get(struct ary_store *store, const struct ary_call *call,
 				  struct ary_bytes key, struct ary_value *out,
@@ -56,7 +57,7 @@ static void run(void *context)
 	else if (is_abandoned(call))
 		(void)ary_problem_respond_status(
 			call, ary_fail(&err, ARY_BUSY, "the client has disconnected"), &err);
-	else
+	else if (!ary_shed_applies(call) || ary_shed_check_cold(api, call) == ARY_STEP_GO_ON)
 		(void)cold->resume(api, call);
 	call->wake(call);
 }

@@ -16,11 +16,12 @@ static bool is_unchanged(const struct ary_call *call)
 /* Whether CALL asks for a long poll that has not timed out. Sets the deadline the first time. */
 static bool may_wait(struct ary_api *api, struct ary_call *call)
 {
-	uint64_t now_ms = ary_monotonic_ms(api->options.env);
 	uint64_t *until_ms = &call->long_poll.until_ms;
 
 	if (!ary_call_has(call, ARY_FIELD_PREFER) || call->await_key == NULL)
 		return false;
+	uint64_t now_ms = ary_monotonic_ms(api->options.env);
+
 	if (*until_ms == 0) {
 		uint64_t wait_ms = ary_prefer_wait_ms(call);
 

@@ -10,6 +10,7 @@
 #include "api/message/context.h"
 #include "api/message/problem.h"
 #include "api/message/uri.h"
+#include "api/rate/shed.h"
 #include "base/alloc.h"
 #include "store/core/scan_prefixes.h"
 
@@ -17,6 +18,7 @@
 struct counting {
 	struct ary_list_query query;
 	struct ary_counted_prefixes counted;
+	struct ary_shed_slices slices;
 };
 
 static void free_counting(void *work)
@@ -40,7 +42,7 @@ static void respond_counted(struct ary_call *call, const struct ary_list_query *
 
 /* Counts the next portion of the keys. Composes the response once all keys are counted; until then
  * the call gets no response, and this is called again. */
-void ary_list_finish_count(struct ary_api *api, struct ary_call *call)
+static void count_slice(struct ary_api *api, struct ary_call *call)
 {
 	struct counting *counting = call->work;
 	enum ary_status status =
@@ -62,8 +64,19 @@ void ary_list_finish_count(struct ary_api *api, struct ary_call *call)
 
 void ary_list_launch_count(struct ary_api *api, struct ary_call *call)
 {
-	(void)api;
+	struct counting *counting = call->work;
+
+	counting->slices.yielded_ms = ary_monotonic_ms(api->options.env);
 	call->wake(call);
+}
+
+void ary_list_finish_count(struct ary_api *api, struct ary_call *call)
+{
+	struct counting *counting = call->work;
+
+	if (!ary_shed_applies(call) ||
+	    ary_shed_check_slice(api, call, &counting->slices) == ARY_STEP_GO_ON)
+		count_slice(api, call);
 }
 
 enum ary_step ary_list_count(struct ary_api *api, struct ary_call *call,
@@ -78,7 +91,7 @@ enum ary_step ary_list_count(struct ary_api *api, struct ary_call *call,
 	*counting = (struct counting){.query = *query, .counted.with_bytes = query->with_bytes};
 	call->work = counting;
 	call->free_work = free_counting;
-	ary_list_finish_count(api, call);
+	count_slice(api, call);
 	return call->response.status != 0 ? ARY_STEP_RESPOND : ARY_STEP_PARK;
 }
 

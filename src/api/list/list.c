@@ -21,6 +21,7 @@
 #include "api/message/route.h"
 #include "api/message/uri.h"
 #include "api/proxy/proxy.h"
+#include "api/proxy/verdict.h"
 #include "base/alloc.h"
 #include "base/diag.h"
 #include "log/json_string.h"
@@ -37,6 +38,8 @@ enum {
 	PAGE_KEYS = 8 * ARY_SCAN_KEYS_MAX,
 	/* A Link header may have this many bytes, plus three for each byte of the longest key. */
 	LINK_BYTES = 256,
+	/* How often a streamed listing asks again for a page that another shard has shed. */
+	RETRIES_MAX = 100,
 };
 
 /* A key from the index, or a common prefix that stands for all keys that begin with it. */
@@ -353,6 +356,7 @@ struct stream {
 	struct ary_buf fields;	       /* request headers for other shards */
 	struct ary_buf token;	       /* continuation token of the next page */
 	struct ary_upstream_request *outgoing; /* to the page's shard; NULL: the page is local */
+	unsigned retries;		       /* of the current page */
 	bool is_end;
 };
 
@@ -409,8 +413,15 @@ static void prepare_page(void *context, void (*wake)(void *wake_context), void *
 	stream->upstream->submit(stream->outgoing);
 }
 
+static enum ary_status end_request(struct stream *stream)
+{
+	stream->upstream->destroy(stream->outgoing);
+	stream->outgoing = NULL;
+	return ARY_OK;
+}
+
 /* Moves the bytes received from another shard to OUT. At the end of the page, takes the next token
- * from its Link header. */
+ * from its Link header. If the page was shed, keeps the token, to request the page again. */
 static enum ary_status take_remote_page(struct stream *stream, struct ary_buf *out,
 					struct ary_error *err)
 {
@@ -418,6 +429,10 @@ static enum ary_status take_remote_page(struct stream *stream, struct ary_buf *o
 	struct ary_buf before = *out;
 	struct ary_bytes link, rest;
 
+	if (ary_verdict_is_shed(outgoing) && stream->retries++ < RETRIES_MAX) {
+		out->size = 0;
+		return end_request(stream);
+	}
 	if (outgoing->error.status == ARY_OK && outgoing->status != 200)
 		return ary_fail(err, ARY_IO, "the next shard responded with status %u",
 				outgoing->status);
@@ -429,15 +444,14 @@ static enum ary_status take_remote_page(struct stream *stream, struct ary_buf *o
 	if (!outgoing->is_done)
 		return ARY_OK;
 	stream->token.size = 0;
+	stream->retries = 0;
 	link = ary_proxy_reply_field(outgoing, "Link");
 	while (link.size > 0 && !ary_bytes_start_with(link, ary_bytes_of("next=")))
 		link = ary_bytes_skip(link, 1);
 	(void)ary_bytes_cut(link, '=', &link);
 	if (!ary_buf_append(&stream->token, ary_bytes_cut(link, '>', &rest)))
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for a listing");
-	stream->upstream->destroy(outgoing);
-	stream->outgoing = NULL;
-	return ARY_OK;
+	return end_request(stream);
 }
 
 /* Writes a page of this shard's own keys to OUT. If keys may have moved to another shard meanwhile,

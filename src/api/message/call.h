@@ -297,6 +297,7 @@ struct ary_action;
 struct ary_fence;
 struct ary_form;
 struct ary_grant;
+struct ary_shed_queue;
 
 struct ary_call {
 	struct ary_request request;
@@ -313,6 +314,7 @@ struct ary_call {
 	bool is_streamed;
 
 	struct ary_call_spares *spares; /* set by http, or NULL; borrowed */
+	struct ary_shed_queue *queue;	/* likewise; see api/rate/shed.h */
 
 	void *http_context; /* private to the http layer */
 	int client_fd;	    /* set by http: the socket of the client; 0: there is none */

@@ -24,6 +24,7 @@ struct ary_rate;
 struct ary_refusals;
 struct ary_route_table;
 struct ary_request_stats;
+struct ary_shed;
 struct ary_traffic;
 
 struct ary_api {
@@ -44,6 +45,7 @@ struct ary_api {
 	struct ary_budget long_body_bytes; /* memory for bodies longer than one chunk */
 	struct ary_budget watchers;	   /* slots for change feed connections */
 	struct ary_rate *rate;		   /* owned; see api/rate/rate.h */
+	struct ary_shed *shed;		   /* owned; see api/rate/shed.h */
 	struct ary_refusals *refusals;	   /* owned; see api/auth/refusals.h */
 	struct ary_failover *failover;	   /* owned; see api/proxy/failover.h */
 	struct ary_upstream *upstream; /* HTTP client for other shards; borrowed from `failover` */

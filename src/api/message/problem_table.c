@@ -374,8 +374,8 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 		"operator finds the cause in the log message jwks_not_fetched."},
 	[ARY_PROBLEM_OVERLOADED] = {
 		"overloaded", 503, 1, "Overloaded",
-		"Too many writes are queued, or other writes keep replacing the value that the "
-		"request depends on. The request had no effect.",
+		"Too many reads or writes are queued, or other writes keep replacing the value "
+		"that the request depends on. The request had no effect.",
 		RETRY},
 	[ARY_PROBLEM_TOO_MANY_BYTES] = {
 		"too-many-bytes", 503, 1, "Too many bytes in flight",

@@ -59,6 +59,7 @@ struct ary_route {
 	bool needs_store;	/* 503 until the store is open */
 	bool allows_any_origin; /* CORS: pages of every origin may read the response */
 	bool is_probe;		/* health probe: answered even above the connection limit */
+	bool sheds_reads;	/* GET and HEAD may get 503 in an overload (api/rate/shed.h) */
 	/* Indexed by method. The GET action also serves HEAD. OPTIONS needs no entry, because every
 	 * route supports it. */
 	struct ary_action actions[ARY_METHOD_COUNT];

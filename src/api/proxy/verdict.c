@@ -87,3 +87,11 @@ void ary_verdict_judge(const struct ary_upstream_request *attempt, struct ary_ve
 		judge_reply(attempt, out);
 	}
 }
+
+bool ary_verdict_is_shed(const struct ary_upstream_request *attempt)
+{
+	struct ary_verdict verdict;
+
+	ary_verdict_judge(attempt, &verdict);
+	return verdict.problem == ARY_PROBLEM_OVERLOADED;
+}

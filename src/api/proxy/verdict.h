@@ -18,4 +18,7 @@ struct ary_verdict {
 /* Judges ATTEMPT, whose reply has begun or which `is_done`. */
 void ary_verdict_judge(const struct ary_upstream_request *attempt, struct ary_verdict *out);
 
+/* Whether the other shard has refused ATTEMPT as `overloaded`. */
+bool ary_verdict_is_shed(const struct ary_upstream_request *attempt);
+
 #endif

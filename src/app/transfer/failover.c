@@ -10,12 +10,14 @@
 #include "app/transfer/transfer_private.h"
 #include "base/alloc.h"
 #include "base/number.h"
+#include "env/thread.h"
 
 enum {
 	SILENCE_MS_MAX = 5000, /* after this time without a sign of life, a node gets a ping */
 	PING_MS_MAX = 3000,    /* for its reply, and for a name lookup and a connection */
 	/* After a missed ping, libcurl must first read what has arrived meanwhile. */
 	CATCH_UP_MS = 200,
+	RETRY_MS = 250, /* the pause before a shed read is sent again */
 };
 
 /* ---- Pings ---- */
@@ -194,8 +196,9 @@ static enum ary_status try_each(struct ary_transfer *transfer, struct ary_endpoi
 	return status;
 }
 
-enum ary_status ary_transfer_run(struct ary_transfer *transfer, struct ary_endpoint *server,
-				 const struct ary_transfer_request *request, struct ary_error *err)
+static enum ary_status run_with_failover(struct ary_transfer *transfer, struct ary_endpoint *server,
+					 const struct ary_transfer_request *request,
+					 struct ary_error *err)
 {
 	struct failures failures = {.count = 0};
 	struct ary_error failure = {.status = ARY_OK};
@@ -215,5 +218,26 @@ enum ary_status ary_transfer_run(struct ary_transfer *transfer, struct ary_endpo
 		ary_error_wrap(&failure, status, "%s; then", failures.best.text);
 	if (status != ARY_OK && err != NULL)
 		*err = failure;
+	return status;
+}
+
+/* ---- Overload ---- */
+
+static bool was_shed(const struct ary_transfer *transfer)
+{
+	return !ary_transfer_is_write(transfer) && may_repeat(transfer) &&
+	       ary_reply_is(&transfer->reply, ARY_PROBLEM_OVERLOADED);
+}
+
+enum ary_status ary_transfer_run(struct ary_transfer *transfer, struct ary_endpoint *server,
+				 const struct ary_transfer_request *request, struct ary_error *err)
+{
+	uint64_t end_ms = ary_command_now_ms() + server->timeout_ms;
+	enum ary_status status = run_with_failover(transfer, server, request, err);
+
+	while (was_shed(transfer) && ary_command_now_ms() + RETRY_MS < end_ms) {
+		ary_thread_sleep(RETRY_MS);
+		status = run_with_failover(transfer, server, request, err);
+	}
 	return status;
 }

@@ -10,6 +10,8 @@
  * goes on only if it was never sent, or if Aryavarth replies that it has stored nothing. No request
  * goes on once its source or its sink has been called.
  *
+ * Overload: a read that gets 503 `overloaded` is sent again, until `timeout_ms` has passed.
+ *
  * Pings: a frozen node accepts connections, and a slow request looks like one. So if there are
  * several addresses, one that has been silent for 5 seconds gets GET /livez, before a request and
  * during it. Without any reply in 3 seconds, the address has failed. Otherwise the request has the

@@ -122,7 +122,9 @@ static bool put(struct inbox *inbox, int fd, bool is_own)
 	return done;
 }
 
-static enum ary_status accept_one(struct ary_acceptor *acceptor, unsigned loop)
+/* BACKLOG_MS_OUT may be NULL. */
+static enum ary_status accept_one(struct ary_acceptor *acceptor, unsigned loop,
+				  uint64_t *backlog_ms_out)
 {
 	struct inbox *inbox;
 	enum ary_status status;
@@ -135,6 +137,8 @@ static enum ary_status accept_one(struct ary_acceptor *acceptor, unsigned loop)
 		ary_budget_give(&acceptor->room, 1);
 		return status;
 	}
+	if (backlog_ms_out != NULL)
+		*backlog_ms_out = ary_net_backlog_ms(acceptor->listen_fd, fd);
 	inbox = choose(acceptor, loop);
 	if (put(inbox, fd, inbox == &acceptor->inboxes[loop]))
 		return ARY_OK;
@@ -153,12 +157,13 @@ bool ary_acceptor_give(struct ary_acceptor *acceptor, int fd)
 	return false;
 }
 
-enum ary_status ary_acceptor_accept(struct ary_acceptor *acceptor, unsigned loop)
+enum ary_status ary_acceptor_accept(struct ary_acceptor *acceptor, unsigned loop,
+				    uint64_t *backlog_ms_out)
 {
 	enum ary_status status = ARY_OK;
 
 	for (int i = 0; i < ACCEPTS_MAX && status == ARY_OK; i++)
-		status = accept_one(acceptor, loop);
+		status = accept_one(acceptor, loop, i == ACCEPTS_MAX - 1 ? backlog_ms_out : NULL);
 	return status == ARY_BUSY ? ARY_BUSY : ARY_OK;
 }
 
@@ -209,6 +214,7 @@ static void stop_listening(struct ary_listener *listener)
 	if (listener->is_listening)
 		ary_poller_remove(listener->poller, fd_of(listener->acceptor));
 	listener->is_listening = false;
+	listener->backlog_ms = 0;
 }
 
 void ary_listener_close(struct ary_listener *listener)
@@ -254,8 +260,10 @@ void ary_listener_wait(struct ary_listener *listener, int timeout_ms, uint64_t n
 	if (timeout_ms == 0 && (!listener->is_listening || listener->checked_ms == now_ms))
 		return;
 	listener->checked_ms = now_ms;
+	listener->backlog_ms = 0;
 	if (ary_poller_wait_for(listener->poller, timeout_ms, listener) &&
-	    ary_acceptor_accept(listener->acceptor, listener->loop) == ARY_BUSY)
+	    ary_acceptor_accept(listener->acceptor, listener->loop, &listener->backlog_ms) ==
+		    ARY_BUSY)
 		pause_listening(listener, now_ms);
 }
 

@@ -36,8 +36,10 @@ void ary_acceptor_set_wake(struct ary_acceptor *acceptor, unsigned loop, struct 
 bool ary_acceptor_has_room(const struct ary_acceptor *acceptor);
 
 /* Accepts some connections from the backlog, on LOOP's thread. BUSY if descriptors or memory have
- * run out. */
-ARY_MUST_CHECK enum ary_status ary_acceptor_accept(struct ary_acceptor *acceptor, unsigned loop);
+ * run out. If it accepts as many as one call may, it sets the optional *BACKLOG_MS_OUT as by
+ * ary_net_backlog_ms. */
+ARY_MUST_CHECK enum ary_status ary_acceptor_accept(struct ary_acceptor *acceptor, unsigned loop,
+						   uint64_t *backlog_ms_out);
 
 /* Gives connection FD, a non-blocking socket, to the loop with the fewest connections, as if it had
  * been accepted. False: there is no room, and FD stays the caller's. */
@@ -62,6 +64,8 @@ struct ary_listener {
 	/* Accepting is paused until this time, after descriptors or memory ran out. */
 	uint64_t listens_from_ms;
 	uint64_t checked_ms;
+	/* How long connections wait in the listen backlog. 0 if they wait for room. */
+	uint64_t backlog_ms;
 };
 
 /* Initializes LISTENER for the event loop with the number LOOP. The first ary_listener_wait adds

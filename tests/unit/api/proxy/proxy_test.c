@@ -528,3 +528,40 @@ TEST(a_list_of_all_keys_breaks_off_if_the_store_becomes_a_shard)
 	ary_buf_release(&chunk);
 	api_request_release(&request);
 }
+
+static void ignore(void *context)
+{
+	(void)context;
+}
+
+/* Lists all keys, while the other shard sheds COUNT requests. False: the list breaks off. */
+static bool lists_despite_shedding(struct api_fixture *fixture, unsigned count)
+{
+	struct api_request request;
+	const struct ary_body_source *source = &request.call.response.source;
+	struct ary_buf chunk = {0};
+	bool is_end = false, goes_on = true;
+	size_t size = 0;
+
+	api_request_init(&request, "GET", "/keys");
+	api_request_header(&request, "Accept", "text/plain");
+	assert_int_equal(api_request_send(fixture, &request), 200);
+	network.head = "Content-Type: application/problem+json\n";
+	for (unsigned i = 0; goes_on && !is_end; i++, size += chunk.size) {
+		network.status = i < count ? 503 : 200;
+		network.body = i < count ? "{\"type\":\"/problems/overloaded\"}" : "photos/1\n";
+		source->prepare(source->context, ignore, NULL);
+		goes_on = source->next(source->context, &chunk, &is_end);
+	}
+	assert_int_equal(size, goes_on ? strlen("photos/1\n") : 0);
+	ary_buf_release(&chunk);
+	api_request_release(&request);
+	return goes_on;
+}
+
+TEST(a_list_of_all_keys_asks_again_for_a_page_that_was_shed)
+{
+	begin(*state);
+	assert_true(lists_despite_shedding(*state, 100));
+	assert_false(lists_despite_shedding(*state, 101));
+}

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/alloc.h"
+#include "env/thread.h"
 #include "http/accept/acceptor.h"
 #include "lib/http/wire.h"
 #include "lib/test.h"
@@ -69,7 +70,7 @@ static void let_in(struct fixture *fixture, unsigned loop, int count)
 	for (int i = 0; i < count; i++) {
 		connect_client(fixture);
 		assert_true(is_readable(fixture->listen_fd, TIMEOUT_MS));
-		assert_int_equal(ary_acceptor_accept(fixture->acceptor, loop), ARY_OK);
+		assert_int_equal(ary_acceptor_accept(fixture->acceptor, loop, NULL), ARY_OK);
 	}
 	assert_false(is_readable(fixture->listen_fd, 0));
 }
@@ -85,6 +86,26 @@ static unsigned take_all(struct fixture *fixture, unsigned loop)
 		count++;
 	}
 	return count;
+}
+
+TEST(a_listener_reports_a_backlog_until_it_is_empty)
+{
+	struct fixture *fixture = *state;
+	struct ary_listener listener;
+	struct ary_poller poller;
+
+	assert_int_equal(ary_poller_init(&poller, NULL), ARY_OK);
+	ary_listener_init(&listener, fixture->acceptor, 0, &poller);
+	for (int i = 0; i < 30; i++)
+		connect_client(fixture);
+	ary_thread_sleep(100);
+	ary_listener_wait(&listener, TIMEOUT_MS, 1);
+	assert_in_range(listener.backlog_ms, 50, 10 * TIMEOUT_MS);
+	ary_listener_wait(&listener, TIMEOUT_MS, 2);
+	assert_int_equal(listener.backlog_ms, 0);
+	ary_listener_close(&listener);
+	ary_listener_release(&listener);
+	ary_poller_release(&poller);
 }
 
 TEST(connections_are_spread_evenly)
@@ -130,11 +151,11 @@ TEST(no_more_than_there_is_room_for)
 	assert_false(ary_acceptor_has_room(fixture->acceptor));
 	connect_client(fixture);
 	assert_true(is_readable(fixture->listen_fd, TIMEOUT_MS));
-	assert_int_equal(ary_acceptor_accept(fixture->acceptor, 0), ARY_OK);
+	assert_int_equal(ary_acceptor_accept(fixture->acceptor, 0, NULL), ARY_OK);
 	assert_true(is_readable(fixture->listen_fd, 0));
 	ary_acceptor_leave(fixture->acceptor, 1, 1);
 	assert_true(ary_acceptor_has_room(fixture->acceptor));
-	assert_int_equal(ary_acceptor_accept(fixture->acceptor, 0), ARY_OK);
+	assert_int_equal(ary_acceptor_accept(fixture->acceptor, 0, NULL), ARY_OK);
 	assert_false(is_readable(fixture->listen_fd, 0));
 	assert_false(ary_acceptor_has_room(fixture->acceptor));
 }
@@ -199,7 +220,7 @@ TEST(without_memory_a_connection_takes_no_room)
 		connect_client(fixture);
 		assert_true(is_readable(fixture->listen_fd, TIMEOUT_MS));
 		ary_alloc_fail_at(1, 1);
-		assert_int_equal(ary_acceptor_accept(fixture->acceptor, 0), ARY_BUSY);
+		assert_int_equal(ary_acceptor_accept(fixture->acceptor, 0, NULL), ARY_BUSY);
 		ary_alloc_fail_at(0, 0);
 	}
 	let_in(fixture, 0, ROOM);

@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: MIT */
+/* Load shedding: while a queue stands (api/rate/codel.h), reads of keys that have waited in it get
+ * 503 `overloaded`. Nothing else is shed: no write, probe, report or change feed.
+ *
+ * An event loop serves all its ready connections in each iteration. So a read has waited at least
+ * since the first read of its iteration. The wait in the listen backlog is added for all reads,
+ * also on keep-alive connections, because only short iterations let new connections in. */
+#ifndef ARY_API_RATE_SHED_H
+#define ARY_API_RATE_SHED_H
+
+#include <stdint.h>
+
+#include "api/message/route.h"
+#include "api/rate/codel.h"
+
+/* The state that all threads share. */
+struct ary_shed;
+
+/* Returns owned. */
+struct ary_shed *ary_shed_create(void);
+void ary_shed_destroy(struct ary_shed *shed);
+
+/* How many reads were shed so far. */
+uint64_t ary_shed_count(const struct ary_shed *shed);
+
+/* The queue of one event loop. Starts all zero. Threads: the loop's. */
+struct ary_shed_queue {
+	struct ary_codel codel;
+	uint64_t backlog_ms;
+	uint64_t reads;	   /* in this iteration */
+	uint64_t first_ns; /* when the first timed read began; 0: none has */
+};
+
+/* Begins an iteration of QUEUE's event loop. BACKLOG_MS is the wait in the listen backlog. */
+static inline void ary_shed_begin_iteration(struct ary_shed_queue *queue, uint64_t backlog_ms)
+{
+	queue->backlog_ms = backlog_ms;
+	queue->reads = 0;
+	queue->first_ns = 0;
+}
+
+/* Whether CALL may be shed. The functions below are only for such calls. */
+static inline bool ary_shed_applies(const struct ary_call *call)
+{
+	return (call->method == ARY_GET || call->method == ARY_HEAD) && call->route->sheds_reads &&
+	       call->queue != NULL;
+}
+
+/* Call this on the event loop, before it works for CALL. Returns GO_ON or RESPOND. */
+enum ary_step ary_shed_check(struct ary_api *api, struct ary_call *call);
+
+/* Call this on a reader thread, before the cold read of CALL. Returns GO_ON or RESPOND. */
+enum ary_step ary_shed_check_cold(struct ary_api *api, struct ary_call *call);
+
+/* A read that shares its event loop with others in time slices, such as a long count. */
+struct ary_shed_slices {
+	uint64_t yielded_ms; /* when the last slice ended; the caller sets this */
+	uint64_t waited_ms;  /* between all slices so far */
+};
+
+/* As ary_shed_check, before each slice but the first. Also sheds CALL if its slices have waited for
+ * long together, and its client has left. */
+enum ary_step ary_shed_check_slice(struct ary_api *api, struct ary_call *call,
+				   struct ary_shed_slices *slices);
+
+#endif
