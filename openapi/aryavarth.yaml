@@ -359,6 +359,9 @@ x-problems:
   no-space:
     status: 507
     title: No space left
+  memory-full:
+    status: 507
+    title: No memory for new keys
 x-undescribed:
   description: Responses to requests that match no operation.
   path:
@@ -2144,6 +2147,7 @@ paths:
       parameters:
         - $ref: '#/components/parameters/Traffic'
         - $ref: '#/components/parameters/HistoryState'
+        - $ref: '#/components/parameters/MemoryState'
       responses:
         '200':
           $ref: '#/components/responses/Stats'
@@ -2172,6 +2176,7 @@ paths:
       parameters:
         - $ref: '#/components/parameters/Traffic'
         - $ref: '#/components/parameters/HistoryState'
+        - $ref: '#/components/parameters/MemoryState'
       responses:
         '200':
           $ref: '#/components/responses/Stats'
@@ -4067,6 +4072,14 @@ components:
       required: false
       allowEmptyValue: true
       description: Also report whether history was dropped early.
+      schema:
+        type: boolean
+    MemoryState:
+      name: memory
+      in: query
+      required: false
+      allowEmptyValue: true
+      description: Also report the memory limit, and how much of it the keys take.
       schema:
         type: boolean
     Verbose:
@@ -7680,9 +7693,12 @@ components:
                 status: 503
                 key: greeting
     NoSpace:
-      description: The disk is full or nearly full. Nothing was stored.
+      description: |
+        The disk is full or nearly full (`no-space`), or the memory has no room for new keys (`memory-full`).
+        Nothing was stored.
       x-problems:
         - no-space
+        - memory-full
       headers:
         Cache-Control:
           $ref: '#/components/headers/CacheControl'
@@ -7711,6 +7727,12 @@ components:
               value:
                 type: /problems/no-space
                 title: No space left
+                status: 507
+                key: greeting
+            memory-full:
+              value:
+                type: /problems/memory-full
+                title: No memory for new keys
                 status: 507
                 key: greeting
   schemas:
@@ -8553,6 +8575,15 @@ components:
         fault:
           type: string
           description: Why the store is read-only.
+        memory_limit_bytes:
+          $ref: '#/components/schemas/Count'
+          description: 'Only with `?memory`: the memory limit. 0: none.'
+        memory_keys_bytes:
+          $ref: '#/components/schemas/Count'
+          description: 'Only with `?memory`: the memory that the keys take.'
+        memory_keys_bytes_max:
+          $ref: '#/components/schemas/Count'
+          description: 'Only with `?memory`: beyond this, new keys are refused or a cache evicts. 0: no limit.'
         history_dropped_early:
           type: boolean
           description: |

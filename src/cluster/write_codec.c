@@ -327,9 +327,11 @@ static bool put_timing(struct ary_buf *out, const struct ary_write_timing *timin
 	       ary_wire_put_number(out, timing->sync_ns);
 }
 
+/* Version 0.4.0 knows no MEMORY_FULL. So it is sent as NO_SPACE, and recognized by its text. */
 bool ary_write_codec_put_result(struct ary_buf *out, const struct ary_write *first)
 {
-	bool done = ary_wire_put_number(out, (uint64_t)first->status) &&
+	enum ary_status status = first->status == ARY_MEMORY_FULL ? ARY_NO_SPACE : first->status;
+	bool done = ary_wire_put_number(out, (uint64_t)status) &&
 		    ary_wire_put_number(out, first->is_batch ? failed_of(first) : 0) &&
 		    ary_wire_put_text(out, ary_bytes_of(first->error.text)) &&
 		    put_timing(out, first->timing) && ary_wire_put_number(out, count_of(first));
@@ -356,6 +358,9 @@ bool ary_write_codec_read_result(struct ary_wire *wire, struct ary_write *first)
 
 	if (wire->is_bad || status > ARY_OVER_QUOTA || count != count_of(first))
 		return false;
+	if (status == ARY_NO_SPACE &&
+	    ary_bytes_start_with(text, ary_bytes_of(ary_status_text(ARY_MEMORY_FULL))))
+		status = ARY_MEMORY_FULL;
 	first->status = (enum ary_status)status;
 	first->error = (struct ary_error){.status = first->status};
 	size_t size = text.size < sizeof(first->error.text) ? text.size

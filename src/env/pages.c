@@ -4,6 +4,7 @@
 #include <malloc.h>
 #include <stdint.h>
 #include <sys/mman.h>
+#include <sys/prctl.h>
 #include <unistd.h>
 
 #include "base/alloc.h"
@@ -47,6 +48,11 @@ void ary_pages_prefer_huge(void *pages, size_t bytes)
 	(void)pages;
 	(void)bytes;
 #endif
+}
+
+void ary_pages_forbid_huge(void)
+{
+	(void)prctl(PR_SET_THP_DISABLE, 1, 0, 0, 0);
 }
 
 void ary_pages_free(void *pages, size_t bytes)

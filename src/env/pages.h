@@ -22,6 +22,10 @@ ARY_MUST_CHECK void *ary_pages_try_alloc(size_t bytes);
  * This saves TLB misses: the TLB covers only a few thousand pages. */
 void ary_pages_prefer_huge(void *pages, size_t bytes);
 
+/* Turns transparent huge pages off for this process. With them, a thread's stack or a chunk that is
+ * just begun may take 2 MiB. */
+void ary_pages_forbid_huge(void);
+
 /* Takes the BYTES at PAGES, and gives their memory back to the system. */
 void ary_pages_free(void *pages, size_t bytes);
 

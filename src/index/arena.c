@@ -51,7 +51,7 @@ _Static_assert((int)ARY_ARENA_CHUNK_BYTES % (int)ARY_PAGES_HUGE_BYTES == 0,
 
 void ary_arena_init(struct ary_arena *arena)
 {
-	*arena = (struct ary_arena){0};
+	*arena = (struct ary_arena){.gap_units_max = UINT64_MAX};
 	arena->chunks = ary_alloc(ARY_ARENA_CHUNKS_MAX * sizeof(*arena->chunks));
 	for (uint32_t units = 0; units < ARY_ARENA_BLOCK_UNITS_MAX;) {
 		units = next_class_units(units);
@@ -330,11 +330,8 @@ void ary_arena_free(struct ary_arena *arena, uint32_t handle, size_t size)
 
 static bool is_wasteful(const struct ary_arena *arena)
 {
-	uint64_t chunks = arena->chunk_count - arena->spare_count;
-	uint64_t free_units = chunks * ARY_ARENA_CHUNK_UNITS - arena->units_left -
-			      arena->live_units;
-
-	return free_units > arena->live_units / WASTE_DIVISOR + ARY_ARENA_CHUNK_UNITS;
+	return ary_arena_gap_units(arena) >
+	       arena->live_units / WASTE_DIVISOR + ARY_ARENA_CHUNK_UNITS;
 }
 
 /* Picks chunks with at most UNITS_MAX live units as victims, as long as all victims have at most
@@ -370,15 +367,15 @@ static void withdraw_victims(struct ary_arena *arena, uint32_t class)
 	}
 }
 
-/* Picks the sparsest chunks first, in steps of a tenth of a chunk. A wasteful arena has a chunk
- * that is at most eight tenths full. */
-static void pick_victims(struct ary_arena *arena)
+/* Picks the sparsest chunks first, in steps of a hundredth of a chunk, up to PERCENT_MAX. */
+static void pick_victims(struct ary_arena *arena, uint32_t percent_max)
 {
-	uint64_t moved_max = ary_max_u64(arena->live_units / MOVED_DIVISOR, ARY_ARENA_CHUNK_UNITS);
+	uint64_t moved_max = ary_min_u64(arena->live_units / MOVED_DIVISOR, arena->gap_units_max);
 
-	for (uint32_t tenths = 0; tenths <= 10 * WASTE_DIVISOR / (WASTE_DIVISOR + 1); tenths++)
+	moved_max = ary_max_u64(moved_max, ARY_ARENA_CHUNK_UNITS);
+	for (uint32_t percent = 0; percent <= percent_max; percent++)
 		arena->victim_count +=
-			pick_below(arena, ARY_ARENA_CHUNK_UNITS * tenths / 10, moved_max);
+			pick_below(arena, ARY_ARENA_CHUNK_UNITS * percent / 100, moved_max);
 	for (uint32_t class = 0; class < arena->class_count; class ++)
 		withdraw_victims(arena, class);
 }
@@ -389,11 +386,14 @@ static void free_victims_if_empty(struct ary_arena *arena)
 		remove_chunk(arena, find_chunk(arena, ARY_CHUNK_VICTIM));
 }
 
-bool ary_arena_evacuate(struct ary_arena *arena)
+bool ary_arena_evacuate(struct ary_arena *arena, bool is_cramped)
 {
+	/* Freeing these victims may end the shortage. */
+	is_cramped = is_cramped && arena->victim_count == 0;
 	free_victims_if_empty(arena);
-	if (arena->victim_count == 0 && is_wasteful(arena)) {
-		pick_victims(arena);
+	if (arena->victim_count == 0 && (is_cramped || is_wasteful(arena))) {
+		/* A wasteful arena has a chunk that is at most 80 % full. */
+		pick_victims(arena, is_cramped ? 99 : 100 * WASTE_DIVISOR / (WASTE_DIVISOR + 1));
 		free_victims_if_empty(arena);
 	}
 	return arena->victim_count > 0;

@@ -49,10 +49,11 @@ struct ary_arena {
 	uint32_t chunk_end;	      /* all chunks from this number on are VACANT */
 	uint32_t spare_count;
 	uint32_t victim_count;
-	uint32_t next_unit;    /* bump pointer: the first unused unit of the newest chunk */
-	uint32_t units_left;   /* from `next_unit` to the end of its chunk */
-	uint64_t live_units;   /* of all allocated blocks */
-	uint64_t victim_units; /* of the allocated blocks in victims */
+	uint32_t next_unit;	/* bump pointer: the first unused unit of the newest chunk */
+	uint32_t units_left;	/* from `next_unit` to the end of its chunk */
+	uint64_t live_units;	/* of all allocated blocks */
+	uint64_t victim_units;	/* of the allocated blocks in victims */
+	uint64_t gap_units_max; /* see ary_index_confine; also bounds what one evacuation moves */
 	uint32_t class_count;
 	uint32_t class_units[ARY_ARENA_CLASSES_MAX]; /* block sizes, ascending */
 	/* For each size class, the list of the USED chunks that have a free block of it: the number
@@ -85,10 +86,19 @@ void ary_arena_free(struct ary_arena *arena, uint32_t handle, size_t size);
 
 uint64_t ary_arena_memory_bytes(const struct ary_arena *arena);
 
+/* The units of the free blocks, and of the headers of the chunks. */
+static inline uint64_t ary_arena_gap_units(const struct ary_arena *arena)
+{
+	uint64_t chunks = arena->chunk_count - arena->spare_count;
+
+	return chunks * ARY_ARENA_CHUNK_UNITS - arena->units_left - arena->live_units;
+}
+
 /* Advances the evacuation: frees the victims once all are empty. Then picks new victims, if the
- * free blocks exceed a quarter of the allocated ones by more than a chunk. Returns whether victims
- * have blocks that the caller must move. */
-bool ary_arena_evacuate(struct ary_arena *arena);
+ * gaps exceed a quarter of the allocated blocks by more than a chunk. With IS_CRAMPED, it picks
+ * victims however small the gaps are. Returns whether victims have
+ * blocks that the caller must move. */
+bool ary_arena_evacuate(struct ary_arena *arena, bool is_cramped);
 
 static inline bool ary_arena_is_in_victim(const struct ary_arena *arena, uint32_t handle)
 {

@@ -31,6 +31,8 @@ struct ary_expiry_timer {
 	uint32_t record_size;
 };
 
+enum { ARY_EXPIRY_TIMER_BYTES = 22 }; /* with its share of the tree */
+
 struct ary_expiry_block;
 
 struct ary_expiry_queue {

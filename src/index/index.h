@@ -127,6 +127,22 @@ bool ary_index_remove(struct ary_index *index, struct ary_bytes key, struct ary_
  * while an entry of ary_index_take_expired is neither removed nor put back. Never fails. */
 void ary_index_reclaim(struct ary_index *index);
 
+/* For a memory limit: while INDEX holds more than HELD_BYTES_MAX, ary_index_reclaim also works
+ * without removals, until the gaps have at most GAP_BYTES_MAX. A GAP_BYTES_MAX of 0 does
+ * nothing. */
+void ary_index_confine(struct ary_index *index, uint64_t held_bytes_max, uint64_t gap_bytes_max);
+
+/* The resident memory of an index, with its expiry queue. */
+struct ary_index_usage {
+	uint64_t held_bytes;
+	/* Without the gaps, which new keys can use. If a confined index is far over its limit, so
+	 * that ary_index_reclaim has not kept up, this is `held_bytes`. */
+	uint64_t needed_bytes;
+};
+
+/* Only for the thread that writes the index. */
+struct ary_index_usage ary_index_usage(const struct ary_index *index);
+
 /* Compare-and-swap for compaction: moves KEY's entry to LOCATION if the entry still has SEQ.
  * Returns whether it was moved. */
 bool ary_index_relocate(struct ary_index *index, struct ary_bytes key, uint64_t seq,

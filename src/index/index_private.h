@@ -65,6 +65,7 @@ struct ary_index {
 	uint64_t reserved_timers;
 	uint64_t
 		removed_units; /* of the entries that were removed since ary_index_reclaim worked */
+	uint64_t held_bytes_max;    /* see ary_index_confine; 0: no limit */
 	struct ary_buf reclaim_key; /* where the evacuation continues its walk through the tree */
 	bool bulk; /* a bulk load runs: the tree is empty until ary_index_bulk_end */
 	struct ary_bulk_keys gather; /* in use while `bulk` is set */

@@ -18,6 +18,8 @@ enum {
 	SLOTS_PER_KEY_MAX = 3,
 	/* All stripes become too large at about the same time, so removals pay for them, too. */
 	REHASHED_PER_UNIT = 2,
+	/* The leaves that each call may walk while memory is short. */
+	CRAMPED_STEPS = 32768,
 };
 
 /* ---- Entries and timers ---- */
@@ -190,6 +192,42 @@ static bool evacuate_table(struct ary_index *index)
 	return true;
 }
 
+/* ---- A memory limit ---- */
+
+void ary_index_confine(struct ary_index *index, uint64_t held_bytes_max, uint64_t gap_bytes_max)
+{
+	if (gap_bytes_max == 0)
+		return;
+	index->held_bytes_max = held_bytes_max;
+	index->arena.gap_units_max = gap_bytes_max / ARY_ARENA_UNIT_BYTES;
+}
+
+struct ary_index_usage ary_index_usage(const struct ary_index *index)
+{
+	const struct ary_arena *arena = &index->arena;
+	uint64_t gap_units = ary_arena_gap_units(arena);
+	uint64_t needed = sizeof(*index) + index->stripe_bytes +
+			  arena->live_units * ARY_ARENA_UNIT_BYTES +
+			  (uint64_t)index->expiry_queue.count * ARY_EXPIRY_TIMER_BYTES;
+	uint64_t held = needed + gap_units * ARY_ARENA_UNIT_BYTES;
+
+	/* An evacuation holds the blocks that it has moved twice. */
+	if (gap_units > arena->gap_units_max &&
+	    held > index->held_bytes_max + ARY_ARENA_CHUNK_BYTES +
+			    arena->gap_units_max * ARY_ARENA_UNIT_BYTES * 3 / 2)
+		needed = held;
+	return (struct ary_index_usage){.held_bytes = held, .needed_bytes = needed};
+}
+
+/* An index whose keys alone exceed the limit may have gaps in proportion. */
+static bool is_cramped(const struct ary_index *index)
+{
+	uint64_t gap_units = ary_arena_gap_units(&index->arena);
+
+	return gap_units > index->arena.gap_units_max && gap_units > index->arena.live_units / 64 &&
+	       ary_index_usage(index).held_bytes > index->held_bytes_max;
+}
+
 void ary_index_reclaim(struct ary_index *index)
 {
 	uint64_t units = index->removed_units, steps = units;
@@ -197,11 +235,13 @@ void ary_index_reclaim(struct ary_index *index)
 	if (index->reserved_keys > 0 || index->expiry_queue.taken > 0)
 		return;
 	ary_expiry_queue_shrink(&index->expiry_queue, move_timer, index);
+	if (is_cramped(index))
+		steps += CRAMPED_STEPS;
 	if (steps < REMOVED_UNITS_MIN)
 		return;
 	index->removed_units = 0;
 	/* Without memory the walk stops, and later removals continue it. */
-	while (ary_arena_evacuate(&index->arena) && steps-- > 0) {
+	while (ary_arena_evacuate(&index->arena, is_cramped(index)) && steps-- > 0) {
 		if (!(index->bulk ? evacuate_table(index) : evacuate_leaf(index)))
 			break;
 	}

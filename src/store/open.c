@@ -7,6 +7,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/memory/memory.h"
 #include "base/number.h"
 #include "change/restoring.h"
 #include "index/expiry_queue.h"
@@ -18,6 +19,7 @@
 #include "store/commit/append.h"
 #include "store/commit/commit.h"
 #include "store/commit/group.h"
+#include "store/commit/key_memory.h"
 #include "store/commit/pending.h"
 #include "store/commit/watermark_file.h"
 #include "store/compaction/audit.h"
@@ -75,6 +77,7 @@ static enum ary_status init_index(struct ary_store *store, struct ary_error *err
 	if (status != ARY_OK)
 		return status;
 	store->index = ary_index_create(&secret);
+	ary_key_memory_init(store);
 	store->committer.group = ary_group_create(ARY_GROUP_WRITES_MAX);
 	if (store->committer.group == NULL)
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for a group of writes");
@@ -189,6 +192,7 @@ static enum ary_status open_store(const struct ary_store_options *options, bool 
 	if (status == ARY_OK && options->replicator != NULL)
 		status = ary_raft_log_join(store, err);
 	if (status == ARY_OK) {
+		ary_key_memory_update(store);
 		ary_scrub_start(store);
 		status = ary_compactor_start(store, err);
 	}
@@ -289,6 +293,9 @@ void ary_store_stats(struct ary_store *store, struct ary_stats *out)
 		.keys_with_expiry = keys_with_expiry - expired,
 		.index_bytes = ary_index_memory_bytes(store->index) +
 			       ary_expiry_queue_memory_bytes(queue),
+		.memory_limit_bytes = ary_memory_limit(),
+		.memory_keys_bytes = atomic_load(&store->key_memory.bytes),
+		.memory_keys_bytes_max = ary_memory_limit() > 0 ? store->key_memory.bytes_max : 0,
 		.reads = atomic_load(&store->counters.reads),
 		.cold_reads = ary_read_pool_submitted(&store->read_pool),
 		.sets = atomic_load(&store->counters.sets),

@@ -373,7 +373,7 @@ struct ary_write {
 	 * OK.
 	 * NOT_FOUND: remove of a missing key without if_match.
 	 * CONFLICT: a precondition did not hold, or the store cannot jump past `source_seq`.
-	 * TOO_LARGE, INVALID. OVER_QUOTA: `quota` allows no new key.
+	 * TOO_LARGE, INVALID. OVER_QUOTA, MEMORY_FULL: `quota` or the memory allows no new key.
 	 * BUSY: the queue is full, or no more files can be opened.
 	 * NO_SPACE, NO_MEMORY, IO, EXISTS (the file of a new segment): the write was not stored.
 	 * READ_ONLY: the store accepts no writes, for example because an fsync failed earlier.
@@ -533,6 +533,9 @@ struct ary_stats {
 	uint64_t stale_bytes; /* bytes that a compaction could drop now; not retained tombstones */
 	uint64_t seq;	      /* of the last record */
 	uint64_t index_bytes; /* memory of the index, including the expiry queue */
+	uint64_t memory_limit_bytes;	/* 0: none */
+	uint64_t memory_keys_bytes;	/* see store/commit/key_memory.h */
+	uint64_t memory_keys_bytes_max; /* 0: no limit */
 	uint64_t reads;
 	uint64_t cold_reads; /* jobs of the reader threads, see store/core/read_pool.h */
 	uint64_t sets;

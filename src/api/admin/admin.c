@@ -120,6 +120,7 @@ enum ary_step ary_admin_stats(struct ary_api *api, struct ary_call *call)
 	struct ary_report_server server = {
 		.flight_bytes = ary_budget_used(ary_api_flight_bytes(api)),
 		.has_history = ary_query_is_set(call, "history"),
+		.has_memory = ary_query_is_set(call, "memory"),
 		.has_traffic = ary_query_is_set(call, "traffic"),
 		.has_issuers = issuers != NULL,
 	};

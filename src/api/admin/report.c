@@ -50,6 +50,13 @@ static const struct stat_field stats_fields[] = {
 	{NULL, 0},
 };
 
+static const struct stat_field memory_fields[] = {
+	STAT_FIELD(ary_stats, memory_limit_bytes),
+	STAT_FIELD(ary_stats, memory_keys_bytes),
+	STAT_FIELD(ary_stats, memory_keys_bytes_max),
+	{NULL, 0},
+};
+
 static const struct stat_field compaction_fields[] = {
 	STAT_FIELD(ary_compaction_report, logs_before),
 	STAT_FIELD(ary_compaction_report, logs_after),
@@ -102,6 +109,8 @@ void ary_report_write_stats(struct ary_response *response, const char *version,
 	add_history_since(&root, stats);
 	if (server != NULL && server->has_history)
 		ary_json_set(&root, "history_dropped_early", json_boolean(stats->is_history_short));
+	if (server != NULL && server->has_memory)
+		add_fields(&root, memory_fields, stats);
 	add_seconds(&root, "recovery_seconds", stats->recovery_ms);
 	if (server != NULL)
 		ary_json_number(&root, "flight_bytes", server->flight_bytes);

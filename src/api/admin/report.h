@@ -20,6 +20,7 @@
 struct ary_report_server {
 	uint64_t flight_bytes; /* what requests in flight hold */
 	bool has_history;      /* the client has asked whether history was dropped early */
+	bool has_memory;
 	bool has_traffic;
 	json_t *traffic; /* see api/admin/traffic.h; NULL with `has_traffic`: memory ran out */
 	bool has_issuers;

@@ -406,6 +406,10 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 		"no-space", 507, 0, "No space left",
 		"The disk is full or nearly full. Nothing was stored.",
 		"Delete keys and send POST /compact, or free space on the disk."},
+	[ARY_PROBLEM_MEMORY_FULL] = {
+		"memory-full", 507, 0, "No memory for new keys",
+		"The keys fill the server's memory. Reads, overwrites and deletes still work.",
+		"Delete keys, move some to another shard, or raise the memory limit and restart."},
 };
 /* clang-format on */
 
@@ -445,6 +449,8 @@ enum ary_problem_kind ary_problem_of(enum ary_status status)
 		return ARY_PROBLEM_READ_ONLY;
 	case ARY_NO_SPACE:
 		return ARY_PROBLEM_NO_SPACE;
+	case ARY_MEMORY_FULL:
+		return ARY_PROBLEM_MEMORY_FULL;
 	case ARY_NO_MEMORY:
 		return ARY_PROBLEM_OUT_OF_MEMORY;
 	case ARY_CORRUPT:
@@ -543,6 +549,8 @@ enum ary_status ary_problem_status(enum ary_problem_kind kind)
 		return ARY_READ_ONLY;
 	case ARY_PROBLEM_OUT_OF_MEMORY:
 		return ARY_NO_MEMORY;
+	case ARY_PROBLEM_MEMORY_FULL:
+		return ARY_MEMORY_FULL;
 	case ARY_PROBLEM_NO_SPACE:
 		return ARY_NO_SPACE;
 	default:

@@ -142,9 +142,9 @@ enum ary_status ary_move_run_rounds(struct ary_move *move)
 		printf("copied %" PRIu64 " values, up to revision %" PRIu64 "\n",
 		       atomic_load(&rounds.copy.sets), move->copied);
 		status = ary_move_take_over(move);
-	} else if (status == ARY_NO_SPACE && move->copied == 0 &&
+	} else if ((status == ARY_NO_SPACE || status == ARY_MEMORY_FULL) && move->copied == 0 &&
 		   ary_cache_size_get(&move->target.server) == 0) {
-		/* An incomplete copy is of no use to the next run, and fills the disk. */
+		/* An incomplete copy is of no use to the next run, and fills the target. */
 		ary_move_withdraw(move);
 		move->hint = "make room at the target, and run the command again";
 	} else {

@@ -8,6 +8,9 @@
 #include "env/pages.h"
 #include "env/thread.h"
 
+/* A smaller limit has no room for huge pages that are mostly unused. */
+static const uint64_t HUGE_PAGES_LIMIT_BYTES_MIN = ARY_GIB;
+
 /* An explicit option wins over the cap of its use. */
 static unsigned uncapped_uses(const struct ary_config *config)
 {
@@ -61,5 +64,7 @@ void ary_resources_apply(uint64_t command, struct ary_config *config)
 	ary_memory_set_limit(config->memory_bytes, uncapped_uses(config));
 	ary_pages_set_arenas(ary_budgets_arenas(config->memory_bytes, (unsigned)found.cpus));
 	ary_pages_retain_freed(ary_memory_cap(ARY_MEMORY_FREED));
+	if (config->memory_bytes > 0 && config->memory_bytes < HUGE_PAGES_LIMIT_BYTES_MIN)
+		ary_pages_forbid_huge();
 	log_choice(config, &found);
 }

@@ -7,6 +7,8 @@
  * second term. The rest is for the one write that is admitted into the last bytes of room, and for
  * the copy that a merge makes of it.
  *
+ * Eviction also keeps the memory of the keys within its limit. Writes may use the margin meanwhile.
+ *
  * The parts of an unfinished upload cannot be evicted. If uploads filled the cache together, none
  * could finish. So beyond half of the size, only one upload goes on at a time. */
 #include "base/memory/memory.h"
@@ -116,6 +118,20 @@ bool ary_cache_lacks_room_locked(const struct ary_store *store)
 	return store->cache->waiting != NULL && store->cache->usage.room_bytes == 0;
 }
 
+/* Adds the limit of the keys' MEMORY to USAGE. */
+static void fit_memory(const struct ary_key_memory *memory, struct ary_cache_usage *usage)
+{
+	uint64_t bytes = atomic_load(&memory->bytes);
+	uint64_t room = ary_less_u64(memory->bytes_max + memory->margin_bytes, bytes);
+	/* A key takes less memory than its write's `queue_bytes`; see fits_locked. */
+	if (room < usage->room_bytes / ARY_JSON_ESCAPE_BYTES_MAX)
+		usage->room_bytes = room * ARY_JSON_ESCAPE_BYTES_MAX;
+	if (bytes > memory->bytes_max)
+		usage->excess_bytes =
+			ary_max_u64(usage->excess_bytes,
+				    (usage->live_bytes / bytes + 1) * (bytes - memory->bytes_max));
+}
+
 void ary_cache_measure_locked(struct ary_store *store)
 {
 	struct ary_cache *cache = store->cache;
@@ -125,14 +141,16 @@ void ary_cache_measure_locked(struct ary_store *store)
 	uint64_t size_bytes =
 		ary_min_u64(store->options.cache_bytes, cache->capacity_bytes / 3 * 2);
 	/* Evicting a short value appends a tombstone of about its size. */
-	uint64_t tombstone_bytes = ary_less_u64(sum.live_bytes, size_bytes);
+	uint64_t excess_bytes = ary_less_u64(sum.live_bytes, size_bytes);
 	cache->usage = (struct ary_cache_usage){
 		.size_bytes = size_bytes,
 		.live_bytes = sum.live_bytes,
+		.excess_bytes = excess_bytes,
 		.room_bytes = ary_less_u64(log_bytes_max_locked(store, size_bytes),
-					   sum.bytes + sum.replaced_bytes + tombstone_bytes),
+					   sum.bytes + sum.replaced_bytes + excess_bytes),
 	};
 	ary_compactor_constrain(store, size_bytes / MERGE_DIVISOR, cache->usage.room_bytes == 0);
+	fit_memory(&store->key_memory, &cache->usage);
 	admit_waiting_locked(store);
 }
 
@@ -160,7 +178,7 @@ void ary_cache_log_changed(struct ary_store *store)
 	struct ary_cache *cache = store->cache;
 	ary_mutex_lock(&store->cache->lock);
 	ary_cache_measure_locked(store);
-	if (cache->usage.live_bytes > cache->usage.size_bytes || ary_cache_lacks_room_locked(store))
+	if (cache->usage.excess_bytes > 0 || ary_cache_lacks_room_locked(store))
 		ary_cond_signal(&cache->work);
 	ary_mutex_unlock(&store->cache->lock);
 }

@@ -13,7 +13,8 @@ enum { ARY_CACHE_SNAPSHOT_DIVISOR = 16 };
 struct ary_cache_usage {
 	uint64_t size_bytes; /* `cache_bytes`, or less if the disk is too small for that */
 	uint64_t live_bytes;
-	uint64_t room_bytes; /* by how much the log may grow */
+	uint64_t excess_bytes; /* how many of `live_bytes` must be evicted */
+	uint64_t room_bytes;   /* by how much the log may grow */
 };
 
 struct ary_cache {

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* The thread `evictor`. It evicts while the live bytes exceed the cache's size. While writes wait
- * for room, it also keeps a compaction running, whatever the thresholds of automatic compaction
- * say. If neither frees anything, the cache is stalled, and the waiting writes are refused. */
+/* The thread `evictor`. It evicts while the live bytes exceed the cache's size, or the keys their
+ * memory. While writes wait for room, it also keeps a compaction running, whatever the thresholds
+ * of automatic compaction say. If neither frees anything, the cache is stalled, and the waiting
+ * writes are refused. */
 #include <stdlib.h>
 
 #include "base/alloc.h"
@@ -167,7 +168,7 @@ static void stall(struct evictor *evictor, const struct ary_error *failure)
 	(void)ary_fail(&err, ARY_NO_SPACE, "the cache cannot make room: %s",
 		       failure != NULL ? failure->text
 				       : "locks, transfers or the keys of a move fill it; release "
-					 "some, or give the cache more space");
+					 "some, or give the cache more space or memory");
 	if (!evictor->has_logged)
 		ary_diag_failure(ARY_DIAG_ERROR, "cache_stalled", &err);
 	evictor->has_logged = true;
@@ -215,7 +216,7 @@ static void make_room(struct evictor *evictor, const struct ary_cache_usage *usa
 
 static bool must_evict(const struct evictor *evictor, const struct ary_cache_usage *usage)
 {
-	return usage->live_bytes > usage->size_bytes && now_ms(evictor) >= evictor->evict_due_ms;
+	return usage->excess_bytes > 0 && now_ms(evictor) >= evictor->evict_due_ms;
 }
 
 /* Waits unless there is something to evict, and measures the cache. Returns whether a write waits
@@ -250,8 +251,9 @@ static void take_turn(struct evictor *evictor)
 		evictor->has_logged = false;
 	}
 	bool has_evicted = must_evict(evictor, &usage) &&
-			   evict(evictor, usage.live_bytes - usage.size_bytes +
-						  usage.size_bytes / HYSTERESIS_DIVISOR);
+			   evict(evictor, usage.excess_bytes + ary_less_u64(usage.live_bytes,
+									    usage.excess_bytes) /
+								       HYSTERESIS_DIVISOR);
 	if (lacks_room && !has_evicted)
 		make_room(evictor, &usage);
 }

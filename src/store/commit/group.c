@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "store/commit/append.h"
 #include "store/commit/expire.h"
+#include "store/commit/key_memory.h"
 #include "store/commit/pending_private.h"
 #include "store/commit/precondition.h"
 #include "store/commit/seq_jump.h"
@@ -273,7 +274,7 @@ enum ary_status ary_group_try(struct ary_store *store, struct ary_write *writes,
 		}
 	}
 	ary_index_unreserve(store->index);
-	ary_index_reclaim(store->index);
+	ary_key_memory_update(store);
 	return status;
 }
 

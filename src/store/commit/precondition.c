@@ -9,6 +9,7 @@
 #include "base/number.h"
 #include "change/restoring.h"
 #include "log/placement_map.h"
+#include "store/commit/key_memory.h"
 #include "store/commit/pending_private.h"
 #include "store/commit/quota.h"
 #include "store/commit/seq_jump.h"
@@ -363,7 +364,7 @@ static enum ary_status check_space(struct ary_store *store, const struct ary_app
 
 /* Refuses the first PART of an upload whose Set would be refused now, so that no part takes the
  * history's space in vain. If another shard owns the key, only the Set says so. */
-static enum ary_status check_coming_set(struct ary_store *store, const struct ary_append *append,
+static enum ary_status check_coming_set(struct ary_store *store, struct ary_append *append,
 					struct ary_write *part)
 {
 	struct ary_write set = *part;
@@ -378,6 +379,8 @@ static enum ary_status check_coming_set(struct ary_store *store, const struct ar
 		status = check_key(store, append, &set, &set.error);
 	if (status == ARY_OK && set.quota.size > 0)
 		status = ary_quota_check(store, &set);
+	if (status == ARY_OK)
+		status = ary_key_memory_take(store, append, &set);
 	part->seq = set.seq;
 	part->error = set.error;
 	return status;
@@ -408,6 +411,8 @@ static enum ary_status try_write(struct ary_store *store, struct ary_append *app
 		status = ary_upload_check(store, write, err);
 	if (status == ARY_OK && write->quota.size > 0)
 		status = ary_quota_check(store, write);
+	if (status == ARY_OK)
+		status = ary_key_memory_take(store, append, write);
 	if (status == ARY_OK && !ary_commit_uses_reserve(store, write))
 		status = check_space(store, append, write, err);
 	if (status == ARY_OK && write->source_seq != 0)
@@ -492,7 +497,7 @@ static bool has_record(const struct ary_write *write)
 }
 
 /* Checks the batch that begins with write FIRST. *RECORDS_OUT is how many records it needs. */
-static enum ary_status check_batch(struct ary_store *store, const struct ary_append *append,
+static enum ary_status check_batch(struct ary_store *store, struct ary_append *append,
 				   struct ary_write *first, uint64_t *records_out)
 {
 	const struct ary_write *ahead = first;
@@ -521,6 +526,8 @@ static enum ary_status check_batch(struct ary_store *store, const struct ary_app
 		has_quota = has_quota || write->quota.size > 0;
 	}
 	enum ary_status status = has_quota ? ary_quota_check(store, first) : ARY_OK;
+	if (status == ARY_OK)
+		status = ary_key_memory_take(store, append, first);
 	return space == 0 || status != ARY_OK
 		       ? status
 		       : ary_room_check(store, store->committer.lines.size + space, &first->error);

@@ -25,8 +25,17 @@ void ary_parts_init(struct ary_parts *parts)
 	parts->omitted = ary_alloc(ARY_PARTS_OMITTED_MAX * sizeof(*parts->omitted));
 }
 
+/* The memory of an upload with room for CAPACITY parts, with its buckets and malloc's headers. */
+static uint64_t memory_of(uint64_t capacity)
+{
+	return capacity == 0 ? 0
+			     : sizeof(struct ary_upload) + 8 * sizeof(void *) +
+				       capacity * sizeof(struct ary_location);
+}
+
 static void free_upload(struct ary_upload *upload)
 {
+	atomic_fetch_sub(&upload->store->parts.memory_bytes, memory_of(upload->location_capacity));
 	free(upload->locations);
 	free(upload);
 }
@@ -189,6 +198,8 @@ enum ary_status ary_parts_reserve(struct ary_upload *upload, uint64_t number)
 	struct ary_location *locations =
 		ary_try_realloc(upload->locations, (size_t)capacity * sizeof(*locations));
 	if (locations != NULL) {
+		atomic_fetch_add(&parts->memory_bytes,
+				 memory_of(capacity) - memory_of(upload->location_capacity));
 		upload->locations = locations;
 		upload->location_capacity = capacity;
 	}

@@ -95,6 +95,7 @@ struct ary_parts {
 	struct ary_parts_link **buckets; /* a chained hash table, by seq */
 	uint64_t bucket_count;		 /* a power of two */
 	_Atomic uint64_t link_count;
+	_Atomic uint64_t memory_bytes;	   /* of the uploads that have parts */
 	struct ary_upload *due;		   /* unreferenced uploads, for the commit thread to drop */
 	struct ary_parts_omitted *omitted; /* a ring buffer of ARY_PARTS_OMITTED_MAX; owned */
 	uint64_t omitted_count;		   /* of all that were ever added */

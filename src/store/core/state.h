@@ -205,6 +205,17 @@ struct ary_counters {
 	struct ary_histogram sync_durations; /* of segment fsyncs; written by the commit thread */
 };
 
+/* See store/commit/key_memory.h. */
+struct ary_key_memory {
+	_Atomic uint64_t bytes;
+	uint64_t bytes_max;    /* constant; UINT64_MAX: no limit */
+	uint64_t margin_bytes; /* constant */
+	/* Only for the commit thread. */
+	uint64_t capped_bytes; /* the size for which the caps of the buffers were last set */
+	bool is_full;	       /* a refusal has been logged */
+	bool is_exceeded;      /* an excess has been logged */
+};
+
 struct ary_store {
 	/* Constant after open. */
 	struct ary_store_options options;
@@ -246,6 +257,7 @@ struct ary_store {
 	struct ary_updater *updater;		 /* store/update */
 
 	struct ary_committer committer;
+	struct ary_key_memory key_memory;
 
 	struct ary_counters counters;
 	struct ary_visibility visibility;

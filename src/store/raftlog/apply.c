@@ -8,6 +8,7 @@
 #include "base/number.h"
 #include "log/filename.h"
 #include "log/scan.h"
+#include "store/commit/key_memory.h"
 #include "store/core/apply.h"
 #include "store/core/visibility.h"
 #include "store/datadir/validate.h"
@@ -293,7 +294,7 @@ static enum ary_status apply(struct ary_store *store, const struct extent *exten
 	store->committer.raft_log->offset = extent->end;
 	ary_placements_mark_changed(store);
 	ary_visibility_publish(store);
-	ary_index_reclaim(store->index);
+	ary_key_memory_update(store);
 	return status;
 }
 

@@ -86,6 +86,7 @@ TEST(every_status_has_its_problem)
 		{ARY_OVER_QUOTA, 403, "quota-exceeded"},
 		{ARY_WOULD_BLOCK, 500, "internal-error"},
 		{ARY_DIVERGED, 409, "changes-forgotten"},
+		{ARY_MEMORY_FULL, 507, "memory-full"},
 	};
 	enum {
 #define COUNT_ROW(name, text) COUNTED_##name,

@@ -1,0 +1,172 @@
+/* SPDX-License-Identifier: MIT */
+#include "store/commit/key_memory.h"
+
+#include <inttypes.h>
+
+#include "base/diag.h"
+#include "base/memory/memory.h"
+#include "base/number.h"
+#include "change/restoring.h"
+#include "env/pages.h"
+#include "index/expiry_queue.h"
+#include "log/lock_mark.h"
+#include "store/core/state.h"
+
+enum {
+	/* What a key is taken to cost beyond its bytes, until its group is applied. */
+	ENTRY_BYTES = 48,
+	/* The caps follow the index in steps of this size. */
+	STEP_BYTES = 256 * 1024,
+};
+
+#define REMEDY "delete keys, move some to another shard, or raise the memory limit"
+
+void ary_key_memory_init(struct ary_store *store)
+{
+	struct ary_key_memory *memory = &store->key_memory;
+
+	memory->bytes_max = ary_budgets_keys_bytes(ary_memory_limit());
+	memory->margin_bytes = ary_budgets_margin_bytes(ary_memory_limit());
+	ary_index_confine(store->index, memory->bytes_max + memory->margin_bytes,
+			  memory->margin_bytes);
+}
+
+/* ---- Measuring ---- */
+
+static void report(const struct ary_key_memory *memory, enum ary_diag_level level,
+		   const char *event, const char *hint)
+{
+	ary_diag(level, event, "keys_bytes=%" PRIu64 " keys_bytes_max=%" PRIu64 " hint=\"%s\"",
+		 atomic_load(&memory->bytes), memory->bytes_max, hint);
+}
+
+/* Logs each shortage once. It ends well below where it began, so that turnover logs nothing. */
+static void report_change(struct ary_key_memory *memory, uint64_t bytes)
+{
+	if (!memory->is_exceeded && bytes > memory->bytes_max + 2 * memory->margin_bytes) {
+		memory->is_exceeded = true;
+		report(memory, ARY_DIAG_WARN, "memory_exceeded",
+		       "this node may be killed for lack of memory; give it as much as its leader "
+		       "has, or as the store had before, or delete keys");
+	} else if ((memory->is_full || memory->is_exceeded) &&
+		   bytes < memory->bytes_max - memory->margin_bytes) {
+		memory->is_full = memory->is_exceeded = false;
+		report(memory, ARY_DIAG_INFO, "memory_has_room", "new keys fit again");
+	}
+}
+
+void ary_key_memory_update(struct ary_store *store)
+{
+	struct ary_key_memory *memory = &store->key_memory;
+
+	ary_index_reclaim(store->index);
+	const struct ary_index_usage usage = ary_index_usage(store->index);
+	uint64_t part_bytes = atomic_load(&store->parts.memory_bytes);
+	uint64_t held_bytes = usage.held_bytes + part_bytes;
+
+	atomic_store_explicit(&memory->bytes, usage.needed_bytes + part_bytes,
+			      memory_order_relaxed);
+	report_change(memory, usage.needed_bytes + part_bytes);
+	if (held_bytes + STEP_BYTES > memory->capped_bytes &&
+	    held_bytes < memory->capped_bytes + STEP_BYTES)
+		return;
+	memory->capped_bytes = held_bytes;
+	if (ary_memory_set_index_bytes(held_bytes))
+		ary_pages_retain_freed(ary_memory_cap(ARY_MEMORY_FREED));
+}
+
+/* ---- Refusing ---- */
+
+/* What a write or a batch adds to the memory of the keys. */
+struct growth {
+	uint64_t bytes;
+	int64_t keys; /* without locks */
+	bool has_lock;
+};
+
+static bool has_ttl(const struct ary_write *write)
+{
+	return write->ttl_ms != 0 || write->attributes.expires_ms != 0;
+}
+
+/* Returns what SET needs beyond the value that it replaces. The parts of an upload are counted as
+ * they are stored, so a value that becomes large only has to be within the bound. */
+static uint64_t growth_of_overwrite(struct ary_store *store, const struct ary_write *set)
+{
+	struct ary_entry old = {.has_ttl = false};
+	uint64_t part_bytes = 0;
+
+	if (!has_ttl(set) && set->upload == NULL)
+		return 0;
+	(void)ary_index_get_unlocked(store->index, set->key, set->key_hash, &old);
+	if (has_ttl(set) && !old.has_ttl)
+		return ARY_EXPIRY_TIMER_BYTES;
+	return set->upload != NULL && ary_parts_measure(&store->parts, old.seq, &part_bytes) &&
+	       part_bytes == 0;
+}
+
+static void add_growth(struct ary_store *store, const struct ary_write *write, struct growth *sum)
+{
+	if (write->op == ARY_WRITE_REMOVE)
+		sum->keys -= write->replaced;
+	if (write->op != ARY_WRITE_SET)
+		return;
+	if (write->replaced) {
+		sum->bytes += growth_of_overwrite(store, write);
+		return;
+	}
+	sum->bytes += write->key.size + ENTRY_BYTES + (has_ttl(write) ? ARY_EXPIRY_TIMER_BYTES : 0);
+	if (write->attributes.meta.size > 0 &&
+	    ary_lock_mark_is_set(write->key, write->attributes.meta))
+		sum->has_lock = true;
+	else
+		sum->keys++;
+}
+
+/* Returns how far FIRST may go beyond `bytes_max`. Half of the margin is for TTLs and renames, and
+ * for a restore, whose index may be less dense than the original. Locks also have the other
+ * half. */
+static uint64_t margin_of(const struct ary_store *store, const struct ary_write *first,
+			  const struct growth *growth)
+{
+	uint64_t bytes = store->key_memory.margin_bytes;
+
+	if (growth->keys > 0)
+		return first->may_restore && atomic_load(&store->is_restoring) ? bytes / 2 : 0;
+	return growth->has_lock ? bytes : bytes / 2;
+}
+
+/* There is only one placement map and one restore flag, so they always fit. */
+static bool is_exempt(const struct ary_store *store, const struct ary_write *first)
+{
+	return store->cache != NULL || first->step != NULL ||
+	       (!first->is_batch && ary_restoring_is_key(first->key));
+}
+
+static enum ary_status refuse(struct ary_key_memory *memory, struct ary_write *first)
+{
+	if (!memory->is_full)
+		report(memory, ARY_DIAG_WARN, "memory_full", "new keys are refused; " REMEDY);
+	memory->is_full = true;
+	return ary_fail(&first->error, ARY_MEMORY_FULL, "%s; " REMEDY,
+			ary_status_text(ARY_MEMORY_FULL));
+}
+
+enum ary_status ary_key_memory_take(struct ary_store *store, struct ary_append *append,
+				    struct ary_write *first)
+{
+	struct ary_key_memory *memory = &store->key_memory;
+	struct growth growth = {0};
+
+	for (const struct ary_write *write = first; write != NULL; write = write->batch_next)
+		add_growth(store, write, &growth);
+	if (growth.bytes == 0)
+		return ARY_OK;
+	uint64_t bytes = atomic_load(&memory->bytes) + append->key_bytes + growth.bytes;
+
+	if (bytes > memory->bytes_max && !is_exempt(store, first) &&
+	    bytes - memory->bytes_max > margin_of(store, first, &growth))
+		return refuse(memory, first);
+	append->key_bytes += growth.bytes;
+	return ARY_OK;
+}

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: MIT */
+/* Keeps the memory of the keys within the memory limit (base/memory/budgets.h). That memory is the
+ * index, its timers, and the locations of the parts of large values.
+ *
+ * Only the writes that this node decides are refused, never replay or replication. A cache refuses
+ * nothing here, because it evicts.
+ *
+ * Threads: the commit thread. While it does not run: the thread that opens the store. */
+#ifndef ARY_STORE_COMMIT_KEY_MEMORY_H
+#define ARY_STORE_COMMIT_KEY_MEMORY_H
+
+#include "store/commit/append.h"
+
+/* Gives the new, empty index of STORE its share of the limit. */
+void ary_key_memory_init(struct ary_store *store);
+
+/* Call this after the index has changed. Defragments and measures it, lets the caps of the buffers
+ * follow, and logs if memory becomes short or free again. */
+void ary_key_memory_update(struct ary_store *store);
+
+/* Checks that the write or batch FIRST fits beside the earlier writes of APPEND, and counts it
+ * there. Each write must have its `replaced`. Fails with MEMORY_FULL in the `error` of FIRST, whose
+ * text begins with the text of that status. */
+ARY_MUST_CHECK enum ary_status ary_key_memory_take(struct ary_store *store,
+						   struct ary_append *append,
+						   struct ary_write *first);
+
+#endif

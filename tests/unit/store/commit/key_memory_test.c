@@ -1,0 +1,141 @@
+/* SPDX-License-Identifier: MIT */
+/* Promise: at the memory limit only new keys are refused, until keys are deleted. TTLs and locks
+ * have a margin, which ends too. Replay is never refused, and a cache evicts instead. */
+/* Tier: tsan */
+#include <stdio.h>
+
+#include "base/memory/memory.h"
+#include "lib/store/fixture.h"
+#include "lib/test.h"
+#include "log/lock_mark.h"
+
+enum { LIMIT = 1 << 20, KEYS_BYTES = LIMIT / 2, MARGIN = LIMIT / 64, WRITES_MAX = 3000 };
+enum { KEY_BYTES = 400, HOUR_MS = 3600000 };
+
+static struct store_test test;
+
+static int setup(void **state)
+{
+	(void)state;
+	store_test_begin(&test);
+	fault_env_skip_syncs(test.faults);
+	ary_memory_set_limit(LIMIT, 0);
+	return 0;
+}
+
+static int teardown(void **state)
+{
+	(void)state;
+	store_test_end(&test);
+	ary_memory_set_limit(0, 0);
+	return 0;
+}
+
+EACH(setup, teardown);
+
+static const char *name(int number)
+{
+	static char key[KEY_BYTES + 1];
+
+	snprintf(key, sizeof(key), "%0*d.lock", KEY_BYTES - 5, number);
+	return key;
+}
+
+/* Sets keys like MODEL, from number FIRST on, until one is refused. Returns its number. */
+static int fill(int first, struct ary_write model)
+{
+	enum ary_status status = ARY_OK;
+	int number = first - 1;
+
+	while (status == ARY_OK && ++number < WRITES_MAX) {
+		struct ary_write write = model;
+
+		write.key = ary_bytes_of(name(number));
+		status = ary_store_write(test.store, &write);
+	}
+	assert_int_equal(status, ARY_MEMORY_FULL);
+	return number;
+}
+
+static int open_full(void)
+{
+	store_test_open(&test);
+	return fill(0, (struct ary_write){.op = ARY_WRITE_SET});
+}
+
+static void expect_bytes(uint64_t bytes)
+{
+	assert_in_range(store_test_stats(&test).memory_keys_bytes, bytes - 2048, bytes + 2048);
+}
+
+TEST(full_store_refuses_only_new_keys_until_some_are_deleted)
+{
+	int count = open_full();
+
+	expect_bytes(KEYS_BYTES);
+	store_test_expect(&test, name(count), NULL);
+	store_test_set(&test, name(0), "overwritten");
+	assert_int_equal(ary_store_ready(test.store, NULL), ARY_OK);
+	for (int i = 0; i < 20; i++)
+		store_test_remove(&test, name(i));
+	assert_in_range(fill(count, (struct ary_write){.op = ARY_WRITE_SET}) - count, 15, 22);
+}
+
+TEST(ttls_end_at_half_of_the_margin_and_locks_at_all_of_it)
+{
+	struct ary_buf meta = {0};
+	int count = open_full();
+	int timers = fill(0, (struct ary_write){.ttl_ms = HOUR_MS});
+
+	expect_bytes(KEYS_BYTES + MARGIN / 2);
+	assert_int_equal(ary_lock_mark_add(ary_bytes_of(""), &meta, NULL), ARY_OK);
+	fill(count, (struct ary_write){.ttl_ms = HOUR_MS, .attributes.meta = ary_buf_view(&meta)});
+	expect_bytes(KEYS_BYTES + MARGIN);
+	/* The keys that have a TTL can still get another. */
+	assert_int_equal(fill(0, (struct ary_write){.ttl_ms = HOUR_MS}), timers);
+	ary_buf_release(&meta);
+}
+
+TEST(transaction_may_rename_a_key_but_not_add_one)
+{
+	char old[KEY_BYTES + 1];
+	int count = open_full();
+
+	snprintf(old, sizeof(old), "%s", name(0));
+	struct ary_write second = {.key = ary_bytes_of(old), .value = ary_bytes_of("changed")};
+	struct ary_write first = {.key = ary_bytes_of(name(count)),
+				  .is_batch = true,
+				  .batch_next = &second};
+
+	assert_int_equal(ary_store_write(test.store, &first), ARY_MEMORY_FULL);
+	store_test_expect(&test, old, "");
+	second = (struct ary_write){.op = ARY_WRITE_REMOVE, .key = ary_bytes_of(old)};
+	assert_int_equal(ary_store_write(test.store, &first), ARY_OK);
+}
+
+TEST(store_beyond_its_limit_opens_whole)
+{
+	int count = open_full();
+
+	store_test_kill(&test);
+	ary_memory_set_limit(LIMIT / 2, 0);
+	store_test_open(&test);
+	assert_int_equal(store_test_stats(&test).keys, count);
+	assert_int_equal(fill(0, (struct ary_write){.op = ARY_WRITE_SET}), count);
+	store_test_remove(&test, name(0));
+}
+
+TEST(cache_evicts_its_oldest_keys_instead)
+{
+	test.options.cache_bytes = 1 << 30;
+	test.options.history_ms = 0;
+	store_test_open(&test);
+	for (int i = 0; i < WRITES_MAX; i++) {
+		store_test_set(&test, name(i), "1");
+		assert_in_range(store_test_stats(&test).memory_keys_bytes, 0,
+				KEYS_BYTES + 2 * MARGIN);
+	}
+	assert_true(store_test_stats(&test).memory_keys_bytes > KEYS_BYTES * 9 / 10);
+	store_test_expect(&test, name(0), NULL);
+	store_test_expect(&test, name(WRITES_MAX - 1), "1");
+}
