@@ -259,21 +259,22 @@ const cases = {
     assert.equal(conflicts.size, 2 * rounded.length)
   },
 
-  async 'a write that would round a stored integer is refused'() {
-    const json = '{"ids":[9007199254740993]}'
+  async 'a write that would round a stored number is refused'() {
+    const numbers = ['9007199254740993', '0.1234567890123456789', '2.500000000000000001']
     const conflict = ({mine, theirs}) => ({...theirs, ...mine})
-    for (const copy of [true, false]) {
-      const key = `x/${copy}/1`
+    for (const [number, copy] of numbers.flatMap(each => [[each, true], [each, false]])) {
+      const [prefix, json] = [`x/${number}/${copy}/`, `{"ids":[${number}]}`]
+      const key = prefix + 1
       const {value} = await putItem(key, json)
-      const store = await openStore(`x/${copy}/`, {copy, conflict})
+      const store = await openStore(prefix, {copy, conflict})
       for (const [target, mine] of [[key, {...value, a: 1}], [{key}, {a: 1}]]) {
         await store.undo(key)
         await store.set(target, mine)
-        await assert.rejects(store.flush(), /round the stored number 9007199254740993/)
+        await assert.rejects(store.flush(), new RegExp('round the stored number ' + number))
         assert.equal(await (await server.ask('keys/' + key)).text(), json)
       }
-      await store.set(key, {ids: [1e21]})
-      await leaves(store, {1: '{"ids":[1e+21]}'})
+      await store.set(key, {ids: [1e21, 0.5]})
+      await leaves(store, {1: '{"ids":[1e+21,0.5]}'})
     }
   },
 

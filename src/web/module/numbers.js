@@ -49,16 +49,16 @@ const isUnchanged = (value, entry) => !!entry.rounded?.length && isSame(value, e
 
 /**
  * @param {unknown} value that JSON can hold
- * @returns {number[]} its numbers beyond the safe integers, at any depth
+ * @returns {number[]} its fractions and its unsafe integers, at any depth
  */
 function unsafeNumbersOf(value) {
-  if (typeof value === 'number') return Math.abs(value) > Number.MAX_SAFE_INTEGER ? [value] : []
+  if (typeof value === 'number') return Number.isSafeInteger(value) ? [] : [value]
   if (!Array.isArray(value) && !isObject(value)) return []
   return Object.values(/** @type {object} */ (value)).flatMap(unsafeNumbersOf)
 }
 
 /**
- * Refuses WRITE if it would replace a large number of revision `seq` by the rounded one.
+ * Refuses WRITE if it would replace a long number of revision `seq` by the rounded one.
  * @param {{value: unknown, seq?: number}} write
  * @param {() => Promise<LoadedEntry>} load gives the key's current value
  */
