@@ -83,7 +83,7 @@ static void decide(struct ary_store *store, struct ary_job *job)
 	uint64_t kept_bytes = claim->estimate.kept_bytes;
 	uint64_t bytes = kept_bytes +
 			 (claim->archive->is_archiving ? claim->estimate.dropped_bytes : 0);
-	ary_space_measure(store);
+	ary_space_take_precount(store);
 	if (bytes > ary_space_mergeable_bytes(store))
 		ary_space_recount(store);
 	uint64_t free_bytes = ary_space_mergeable_bytes(store);
@@ -111,6 +111,7 @@ enum ary_status ary_claim_begin(struct ary_store *store, const struct ary_merge 
 {
 	struct claim claim = {merge, estimate, archive, ARY_OK, err};
 	struct ary_job job = {.run = decide, .context = &claim};
+	ary_space_precount(store);
 	ary_commit_run_job(store, &job);
 	return claim.status;
 }
@@ -127,5 +128,6 @@ void ary_claim_end(struct ary_store *store)
 	struct ary_job job = {.run = end};
 	if (!atomic_load(&store->read_only))
 		ary_archive_trim(store);
+	ary_space_precount(store);
 	ary_commit_run_job(store, &job);
 }

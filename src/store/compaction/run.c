@@ -209,7 +209,7 @@ static void choose(struct ary_store *store, struct ary_job *job)
 		return;
 	ARY_DCHECK(ary_audit_segments(store));
 	ARY_DCHECK(ary_audit_live_bytes(store));
-	ary_space_recount(store);
+	ary_space_take_precount(store);
 	pick_enough(run);
 	run->outcome->was_urgent = run->outcome->was_urgent || run->is_urgent;
 	if (picks_active(run))
@@ -346,6 +346,7 @@ static enum ary_status run_pass(struct run *run, struct ary_error *err)
 			err, ARY_IO,
 			"an earlier compaction could not be applied; restart to compact again");
 	struct ary_job job = {.run = choose, .context = run};
+	ary_space_precount(run->store);
 	ary_commit_run_job(run->store, &job);
 	if (run->status != ARY_OK)
 		return run->status;

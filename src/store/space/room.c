@@ -163,16 +163,34 @@ bool ary_room_make_for_entries(struct ary_store *store, uint64_t bytes)
 	return status == ARY_OK;
 }
 
-/* The free space does not show an exhausted disk quota. Then one file yields at a time. */
+/* The free space does not show an exhausted disk quota. So one file yields at a time, until twice
+ * the failed append would fit. If appends still fail, history is not what they lack. */
+static bool yield_on_trial(struct ary_store *store)
+{
+	struct ary_space *space = store->space;
+	uint64_t bytes = ary_max_u64(store->committer.lines.size, 1);
+	uint64_t appended_bytes = atomic_load(&space->appended_bytes);
+	uint64_t archive_bytes = store->callbacks.count_archive(store);
+	if (appended_bytes >= space->trial_end_bytes)
+		space->trial_bytes = 0;
+	if (space->trial_bytes > 2 * bytes + SHORT_BYTES + ary_space_slack_bytes(store) ||
+	    !store->callbacks.yield_archive(store, 1))
+		return false;
+	space->trial_bytes += ary_less_u64(archive_bytes, atomic_load(&store->archived_bytes));
+	space->trial_end_bytes = appended_bytes + bytes;
+	return true;
+}
+
 bool ary_room_make_after_failure(struct ary_store *store, bool may_use_reserve)
 {
 	ary_space_recount(store);
 	uint64_t floor_bytes = may_use_reserve ? 0 : ary_space_reserve_after(store, 0);
 	uint64_t lacking_bytes = lack_of(store, SHORT_BYTES + floor_bytes);
-	if (!store->callbacks.yield_archive(store, ary_max_u64(lacking_bytes, 1)))
-		return false;
-	ary_space_recount(store);
-	return true;
+	bool has_yielded = lacking_bytes > 0 ? store->callbacks.yield_archive(store, lacking_bytes)
+					     : yield_on_trial(store);
+	if (has_yielded)
+		ary_space_recount(store);
+	return has_yielded;
 }
 
 static uint64_t lack_beyond_archive(struct ary_store *store, uint64_t wanted_bytes)

@@ -138,7 +138,8 @@ static uint64_t correct(struct ary_store *store, uint64_t free_bytes, enum preci
 	struct ary_space *space = store->space;
 	uint64_t total_bytes;
 	if (space->checked_ns == 0)
-		space->exact_bytes = ary_less_u64(free_bytes, UNCOUNTED_BYTES_MAX);
+		space->exact_bytes = ary_max_u64(space->exact_bytes,
+						 ary_less_u64(free_bytes, UNCOUNTED_BYTES_MAX));
 	if ((precision == ESTIMATED && is_estimate_good(store, free_bytes)) ||
 	    (precision == NOT_TOO_LOW && space->exact_bytes >= free_bytes))
 		return ary_min_u64(space->exact_bytes, free_bytes);
@@ -185,6 +186,26 @@ void ary_space_recount(struct ary_store *store)
 	measure(store, EXACT);
 }
 
+void ary_space_precount(struct ary_store *store)
+{
+	uint64_t appended_bytes = atomic_load(&store->space->appended_bytes);
+	uint64_t free_bytes;
+	uint64_t total_bytes;
+	if (ary_dir_space_exact(store->dir, &free_bytes, &total_bytes, NULL) == ARY_OK)
+		atomic_store(&store->space->precounted_bytes,
+			     ary_min_u64(free_bytes, UNKNOWN_BYTES) + appended_bytes);
+}
+
+void ary_space_take_precount(struct ary_store *store)
+{
+	struct ary_space *space = store->space;
+	uint64_t bytes = atomic_exchange(&space->precounted_bytes, 0);
+	bool lacks_room = space->wanted_bytes > 0 || atomic_load(&store->disk_full);
+	if (bytes > 0)
+		space->exact_bytes = ary_less_u64(bytes, atomic_load(&space->appended_bytes));
+	measure(store, lacks_room ? NOT_TOO_LOW : ESTIMATED);
+}
+
 void ary_space_refresh(struct ary_store *store, uint64_t now_ns)
 {
 	struct ary_space *space = store->space;
@@ -196,6 +217,7 @@ void ary_space_refresh(struct ary_store *store, uint64_t now_ns)
 void ary_space_note_appended(struct ary_store *store, uint64_t bytes)
 {
 	struct ary_space *space = store->space;
+	atomic_fetch_add(&space->appended_bytes, bytes);
 	space->free_bytes = ary_less_u64(space->free_bytes, bytes);
 	space->exact_bytes = ary_less_u64(space->exact_bytes, bytes);
 	space->largest_bytes = ary_max_u64(space->largest_bytes,
@@ -217,7 +239,7 @@ void ary_space_end_claim(struct ary_store *store)
 	space->gain_bytes = 0;
 	space->stalled_ns = 0;
 	space->retry_ns = 0;
-	measure(store, NOT_TOO_LOW);
+	ary_space_take_precount(store);
 }
 
 void ary_space_note_omitted(struct ary_store *store, uint64_t stale_bytes, uint64_t omitted_bytes)

@@ -27,6 +27,12 @@ void ary_space_measure(struct ary_store *store);
 /* Refreshes the cached figures by an exact count, which is slow on some file systems. */
 void ary_space_recount(struct ary_store *store);
 
+/* An exact count that does not delay writes. The compactor's thread calls ary_space_precount before
+ * a job of the commit thread. That job calls ary_space_take_precount, which refreshes the cached
+ * figures, and counts again only if space is short. */
+void ary_space_precount(struct ary_store *store);
+void ary_space_take_precount(struct ary_store *store);
+
 /* Counts BYTES that were appended to the log. */
 void ary_space_note_appended(struct ary_store *store, uint64_t bytes);
 

@@ -12,7 +12,10 @@ struct ary_space {
 	/* The measured free space, less the bytes appended since. Includes what a running merge has
 	 * used of its claim. */
 	uint64_t free_bytes;
-	uint64_t exact_bytes; /* the last exact count, less the bytes appended since */
+	uint64_t exact_bytes;		 /* the last exact count, less the bytes appended since */
+	_Atomic uint64_t appended_bytes; /* since the store was opened */
+	/* the count of ary_space_precount, plus `appended_bytes` before it; 0: none is waiting */
+	_Atomic uint64_t precounted_bytes;
 	uint64_t total_bytes; /* size of the file system; 0: unknown */
 	uint64_t capacity_bytes;
 	uint64_t largest_bytes; /* size of the largest segment */
@@ -34,6 +37,10 @@ struct ary_space {
 	/* what history and compaction could free, as of the last refresh, if `knows_obtainable` */
 	uint64_t obtainable_bytes;
 	bool knows_obtainable;
+	/* History that has yielded to failures which the free space does not explain. It has helped
+	 * once `appended_bytes` reaches `trial_end_bytes`. */
+	uint64_t trial_bytes;
+	uint64_t trial_end_bytes;
 
 	/* ---- headroom.c ---- */
 	_Atomic uint64_t debt_bytes;

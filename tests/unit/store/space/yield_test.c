@@ -27,6 +27,12 @@ static void begin(uint64_t bytes)
 	note_count = 0;
 }
 
+static void close_store(void)
+{
+	assert_int_equal(ary_store_close(volume.store, NULL), ARY_OK);
+	volume.store = NULL;
+}
+
 static int teardown(void **state)
 {
 	(void)state;
@@ -115,8 +121,7 @@ TEST(own_writes_leave_a_tenth_free_and_the_newest_history)
 TEST(volume_that_others_have_filled_keeps_a_tenth_of_the_capacity_free)
 {
 	begin(VOLUME_BYTES);
-	assert_int_equal(ary_store_close(volume.store, NULL), ARY_OK);
-	volume.store = NULL;
+	close_store();
 	volume.sim.volume_bytes *= 20;
 	volume_leave_free(&volume, VOLUME_BYTES);
 	volume_reopen(&volume);
@@ -170,6 +175,43 @@ TEST(merge_for_a_write_gets_the_space_of_history_for_its_seal)
 		assert_int_equal(set("busy", VALUE_BYTES), ARY_OK);
 	volume_leave_free(&volume, 0);
 	assert_int_equal(set("later", 10), ARY_OK);
+}
+
+/* A disk quota: writes fail unless this much of the volume stays free. */
+static _Atomic uint64_t withheld_bytes;
+
+static enum sim_verdict enforce_quota(void *context, struct sim_call *call)
+{
+	(void)context;
+	return call->op == SIM_OP_WRITE &&
+			       sim_env_free_bytes(call->sim) < withheld_bytes + call->data.size
+		       ? SIM_FAIL_SPACE
+		       : SIM_DO;
+}
+
+TEST(history_yields_to_a_disk_quota_only_while_that_helps)
+{
+	begin(VOLUME_BYTES);
+	(void)fill(2);
+	for (int i = 0; i < 12; i++) {
+		set_notes(1, VALUE_BYTES);
+		compact();
+	}
+	close_store();
+	volume.sim.hook = enforce_quota;
+	volume_reopen(&volume);
+	uint64_t history_bytes = volume_stats(&volume).history_bytes;
+	withheld_bytes = VOLUME_BYTES;
+	for (int i = 0; i < 20; i++)
+		assert_int_equal(set("never", VALUE_BYTES), ARY_NO_SPACE);
+	assert_true(volume_stats(&volume).history_bytes > history_bytes * 3 / 4);
+	withheld_bytes = sim_env_free_bytes(&volume.sim) - UINT64_C(8) * KIB;
+	for (int i = 0; i < 80; i++) {
+		char key[16];
+
+		snprintf(key, sizeof(key), "new/%d", i);
+		assert_int_equal(set(key, VALUE_BYTES), ARY_OK);
+	}
 }
 
 TEST(announced_upload_that_cannot_fit_changes_nothing)
