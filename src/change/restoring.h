@@ -3,9 +3,9 @@
  * restore sets it in an empty store, and clears it at its end.
  *
  * The flag is a key. So it has its place in the log before the restored keys, and replication,
- * compaction and salvage keep it. Its value names the backup. Only a write with
- * `may_restore` sets the key, and an ordinary removal clears it. Each shard has its own.
- * Change feeds and undo leave it out.
+ * compaction and salvage keep it. Its value names the backup. With any other value, the key is a
+ * client's data, which an older store may have. Only a write with `may_restore` sets the flag, and
+ * an ordinary removal clears it. Each shard has its own. Change feeds and undo leave it out.
  *
  * Threads: any. */
 #ifndef ARY_CHANGE_RESTORING_H
@@ -24,6 +24,17 @@
 static inline bool ary_restoring_is_key(struct ary_bytes key)
 {
 	return ary_bytes_equal(key, ary_bytes_of(ARY_RESTORING_KEY));
+}
+
+/* Whether VALUE has the form "revision N of store M". */
+bool ary_restoring_names_backup(struct ary_bytes value);
+
+/* The same for the value in LINE, a record of the log. Also true if LINE cannot be decoded. */
+bool ary_restoring_line_names_backup(struct ary_bytes line);
+
+static inline bool ary_restoring_is_flag(struct ary_bytes key, struct ary_bytes value)
+{
+	return ary_restoring_is_key(key) && ary_restoring_names_backup(value);
 }
 
 #endif

@@ -161,6 +161,21 @@ static void set_opened_read_only(struct ary_store *store)
 	(void)ary_fail(&store->fault, ARY_READ_ONLY, "nothing can be written in its directory");
 }
 
+/* A value that cannot be read counts as the flag. */
+static bool has_restore_flag(struct ary_store *store)
+{
+	const struct ary_bytes key = ary_bytes_of(ARY_RESTORING_KEY);
+	struct ary_value value;
+	if (ary_store_seq_of(store, key) == 0)
+		return false;
+	enum ary_status status = ary_store_get(store, key, &value, NULL);
+	if (status != ARY_OK)
+		return status != ARY_NOT_FOUND;
+	bool is_flag = ary_restoring_names_backup(value.value);
+	ary_value_release(&value);
+	return is_flag;
+}
+
 /* As ary_store_open. With OPENED_READ_ONLY the store refuses writes, and changes no file. */
 static enum ary_status open_store(const struct ary_store_options *options, bool opened_read_only,
 				  struct ary_store **out, struct ary_error *err)
@@ -184,8 +199,7 @@ static enum ary_status open_store(const struct ary_store_options *options, bool 
 	if (status == ARY_OK)
 		status = ary_marker_update(store, err);
 	if (status == ARY_OK) {
-		atomic_store(&store->is_restoring,
-			     ary_store_seq_of(store, ary_bytes_of(ARY_RESTORING_KEY)) != 0);
+		atomic_store(&store->is_restoring, has_restore_flag(store));
 		ary_store_id_ensure(store, &node);
 		status = ary_timeline_open(store, err);
 	}

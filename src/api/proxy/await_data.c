@@ -82,7 +82,7 @@ bool ary_await_data_is_ended_by(const struct ary_change *line)
 bool ary_await_data_admits(struct ary_api *api, const struct ary_change *line, bool allows_all)
 {
 	if (ary_restoring_is_key(line->key))
-		return true;
+		return line->op != ARY_CHANGE_SET || ary_restoring_names_backup(line->value);
 	/* A restore sends locks as compare-and-swap lines, without their seqs. */
 	if (ary_store_is_restoring(ary_api_store(api)))
 		return allows_all && line->has_if_seq && ary_lock_mark_has_suffix(line->key);

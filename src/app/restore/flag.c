@@ -15,8 +15,8 @@ enum ary_status ary_restore_flag_read(struct ary_restore_flag *flag,
 	struct ary_buf value = {.size = 0};
 	enum ary_status status = ary_backup_source_get(target, ARY_RESTORING_KEY, &value, err);
 
-	flag->is_set = status == ARY_OK;
-	if (value.size > 0)
+	flag->is_set = status == ARY_OK && ary_restoring_names_backup(ary_buf_view(&value));
+	if (flag->is_set)
 		snprintf(flag->value, sizeof(flag->value), "%.*s", (int)value.size,
 			 (const char *)value.data);
 	ary_buf_release(&value);
@@ -126,6 +126,9 @@ enum ary_status ary_restore_flag_clear(const struct ary_restore_flag *flag,
 {
 	const struct ary_change change = {.op = ARY_CHANGE_RM,
 					  .key = ary_bytes_of(ARY_RESTORING_KEY)};
+	struct ary_restore_flag now = {.is_set = false};
+	/* The backup may have had a client's value for the flag's key. */
+	enum ary_status status = flag->is_set ? ary_restore_flag_read(&now, target, err) : ARY_OK;
 
-	return flag->is_set ? write_flag(target, &change, err) : ARY_OK;
+	return now.is_set ? write_flag(target, &change, err) : status;
 }

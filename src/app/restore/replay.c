@@ -117,6 +117,15 @@ void ary_restore_replay_warn_if_cache(const struct ary_config *config, struct ar
 	ary_endpoint_close(&server);
 }
 
+const char *ary_restore_replay_remedy(enum ary_status status, const char *otherwise)
+{
+	if (status == ARY_NO_SPACE)
+		return "the backup does not fit on the disk: enlarge the volume or free space, and";
+	if (status == ARY_MEMORY_FULL)
+		return "the backup's keys do not fit in memory: raise the limit, and";
+	return otherwise;
+}
+
 /* ---- The lines ---- */
 
 static enum ary_status note_line(void *context, const struct ary_change *line, uint64_t loose_bytes,

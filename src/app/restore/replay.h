@@ -42,4 +42,8 @@ void ary_restore_replay_warn_if_cache(const struct ary_config *config, struct ar
 void ary_restore_replay_print(const struct ary_restore_point *point,
 			      const struct ary_importer_report *report);
 
+/* Returns the words before "run the same command", after a restore has failed with STATUS. They say
+ * how to make room if the target is too small. Else they are OTHERWISE. */
+const char *ary_restore_replay_remedy(enum ary_status status, const char *otherwise);
+
 #endif

@@ -23,14 +23,20 @@ static bool is_refusal(enum ary_status status)
 	       status == ARY_INVALID || status == ARY_UNSUPPORTED;
 }
 
-/* Says what to do after a restore has failed with STATUS. */
-static const char *advise(const struct ary_config *config, const struct ary_restore_flag *flag,
-			  enum ary_status status)
+/* Says what to do after a restore has failed with STATUS. Returns CODE. */
+static enum ary_exit advise(const struct ary_config *config, const struct ary_restore_flag *flag,
+			    enum ary_status status, enum ary_exit code)
 {
+	const char *effect = flag->is_set ? ", so the store serves no keys" : "";
+
 	if (is_refusal(status))
-		return "the store will refuse it again until the cause is removed";
-	return config->merge || flag->is_set ? "to finish it, run the same command again"
-					     : "to finish it, run the same command with --merge";
+		return ary_complain(code,
+				    "the restore is incomplete%s; the store will refuse it again "
+				    "until the cause is removed",
+				    effect);
+	return ary_complain(code, "the restore is incomplete%s; %s run the same command %s", effect,
+			    ary_restore_replay_remedy(status, "to finish it,"),
+			    config->merge || flag->is_set ? "again" : "with --merge");
 }
 
 static enum ary_exit replay(const struct ary_import_source *lines, struct ary_store *store,
@@ -50,9 +56,7 @@ static enum ary_exit replay(const struct ary_import_source *lines, struct ary_st
 	    (!lines->config->merge || is_refusal(report->error.status)))
 		return code;
 	if (code != ARY_EXIT_OK)
-		return ary_complain(code, "the restore is incomplete%s; %s",
-				    flag->is_set ? ", so the store serves no keys" : "",
-				    advise(lines->config, flag, report->error.status));
+		return advise(lines->config, flag, report->error.status, code);
 	if (report->is_of_shard)
 		ary_import_warn_shard(lines->config, store);
 	return ARY_EXIT_OK;

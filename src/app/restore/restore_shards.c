@@ -363,9 +363,10 @@ static enum ary_exit send_shard(const struct restore *restore, size_t i)
 		if (attempt == ATTEMPTS || !ary_shard_is_outage(report.error.status))
 			return ary_complain(ARY_EXIT_STORE,
 					    "the restore of shard %" PRIu64
-					    " is incomplete; remove "
-					    "the cause, and run the same command again",
-					    id);
+					    " is incomplete; %s run the same command again",
+					    id,
+					    ary_restore_replay_remedy(report.error.status,
+								      "remove the cause, and"));
 		ary_warn("sending shard %" PRIu64 " again", id);
 		ary_thread_sleep((uint64_t)PAUSE_MS << (attempt - 1));
 	}

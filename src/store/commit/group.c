@@ -113,6 +113,9 @@ static void apply_write(struct ary_store *store, struct ary_segment_entry *activ
 	if (write->upload != NULL)
 		ary_upload_note_stored(store, write, pending->seq, &pending->location);
 	if (is_set) {
+		if (ary_restoring_is_key(write->key))
+			atomic_store(&store->is_restoring,
+				     ary_restoring_names_backup(write->value));
 		add_set(sets, pending);
 	} else if (write->op == ARY_WRITE_REMOVE) {
 		atomic_fetch_add(&store->counters.removes, 1);

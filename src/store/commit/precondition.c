@@ -54,8 +54,9 @@ static enum ary_status validate_write(const struct ary_store_options *options,
 	}
 	if (write->key.size == 0)
 		return ary_fail(err, ARY_INVALID, "the key is empty");
-	if (write->op == ARY_WRITE_SET && !write->may_restore && ary_restoring_is_key(write->key))
-		return ary_fail(err, ARY_DENIED, "only the command restore sets this key");
+	if (write->op == ARY_WRITE_SET && !write->may_restore &&
+	    ary_restoring_is_flag(write->key, write->value))
+		return ary_fail(err, ARY_DENIED, "only the command restore sets the restore flag");
 	if (write->key.size > options->key_bytes_max)
 		return ary_fail(err, ARY_TOO_LARGE, "the key has %zu bytes, more than %" PRIu64,
 				write->key.size, options->key_bytes_max);

@@ -69,7 +69,8 @@ static inline bool ary_commit_uses_reserve(const struct ary_store *store,
 					   const struct ary_write *write)
 {
 	return write->op == ARY_WRITE_REMOVE || write->step != NULL ||
-	       ary_restoring_is_key(write->key) || store->committer.is_enabling_sharding;
+	       ary_restoring_is_flag(write->key, write->value) ||
+	       store->committer.is_enabling_sharding;
 }
 
 #endif

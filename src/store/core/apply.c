@@ -33,10 +33,6 @@ enum ary_status ary_apply_put_keys(struct ary_store *store, struct ary_index_put
 {
 	if (count == 0)
 		return ARY_OK;
-	for (size_t i = 0; i < count; i++) {
-		if (ary_restoring_is_key(puts[i].key))
-			atomic_store(&store->is_restoring, true);
-	}
 	begin_change(store);
 	enum ary_status status = ary_index_put_many(store->index, puts, count);
 	end_change(store);

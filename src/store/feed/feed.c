@@ -344,7 +344,7 @@ static bool is_wanted(const struct ary_feed *feed, const struct ary_record *reco
 {
 	struct ary_entry entry;
 	bool is_removal = record->op == ARY_OP_RM || record->op == ARY_OP_EXPIRE;
-	if ((!is_removal && record->op != ARY_OP_SET) || ary_restoring_is_key(record->key) ||
+	if ((!is_removal && record->op != ARY_OP_SET) ||
 	    !ary_bytes_start_with(record->key, feed->prefix) ||
 	    !ary_store_key_in_prefixes(feed->filter, record->key))
 		return false;
@@ -456,7 +456,9 @@ static enum ary_status handle_line(struct ary_feed *feed, struct ary_bytes line,
 				   struct ary_feed_item *out, struct ary_error *err)
 {
 	const struct ary_record *record = &feed->cursor.record;
-	bool is_emitted = is_wanted(feed, record);
+	bool is_flag = ary_restoring_is_key(record->key) &&
+		       (record->op == ARY_OP_RM || ary_restoring_line_names_backup(line));
+	bool is_emitted = !is_flag && is_wanted(feed, record);
 	if (is_emitted && record->large.count > 0 && feed->with_parts) {
 		enum ary_status status = begin_large(feed, line, err);
 		if (status != ARY_OK || feed->large.upload != NULL)

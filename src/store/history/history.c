@@ -7,6 +7,8 @@
 
 #include "base/alloc.h"
 #include "base/number.h"
+#include "change/restoring.h"
+#include "store/commit/append.h"
 #include "store/core/state.h"
 #include "store/history/history_private.h"
 #include "store/history/jumps.h"
@@ -422,6 +424,33 @@ enum ary_status ary_history_read(struct ary_history_files *files, struct ary_byt
 		status = get_version(files, &versions, at, out, err);
 	free(versions.items);
 	return status;
+}
+
+enum ary_status ary_history_check_restored(struct ary_history *history,
+					   const struct ary_history_point *at,
+					   struct ary_error *err)
+{
+	const struct ary_bytes key = ary_bytes_of(ARY_RESTORING_KEY);
+	struct versions last = {.wanted = 1};
+	struct ary_value value = {.seq = 0};
+	/* A seq jump precedes the flag, so most stores need no search. */
+	if (at->seq < ARY_SEQ_JUMP_MIN)
+		return ARY_OK;
+	enum ary_status status = ary_history_read(history->files, key, at, &value, err);
+	if (status != ARY_OK)
+		return status == ARY_NOT_FOUND ? ARY_OK : status;
+	bool is_flag = ary_restoring_is_flag(key, value.value);
+	ary_value_release(&value);
+	if (!is_flag)
+		return ARY_OK;
+	status = find_versions(history->files, key, history->files->last, &last, err);
+	if (status == ARY_OK && last.count > 0)
+		status = ary_history_begin_at(history, last.items[0].seq, err);
+	free(last.items);
+	if (status != ARY_OK)
+		return status;
+	return ary_fail(err, ARY_FORGOTTEN,
+			"a restore had not finished at that time, so the store lacked keys");
 }
 
 /* If the clock was set back, the time of AT has occurred more than once. Fails with FORGOTTEN if

@@ -48,4 +48,10 @@ ARY_MUST_CHECK enum ary_status ary_history_read(struct ary_history_files *files,
 						const struct ary_history_point *at,
 						struct ary_value *out, struct ary_error *err);
 
+/* Fails with FORGOTTEN if the store had the restore flag at AT, and then raises the history horizon
+ * to the end of the last restore. Also fails as ary_history_read. */
+ARY_MUST_CHECK enum ary_status ary_history_check_restored(struct ary_history *history,
+							  const struct ary_history_point *at,
+							  struct ary_error *err);
+
 #endif

@@ -163,6 +163,8 @@ enum ary_status ary_history_changes_open(struct ary_history *history,
 					   : refuse_moved(placements, options, moved_seq, err);
 	if (status == ARY_OK)
 		status = check_ambiguity(history, *options, &at, err);
+	if (status == ARY_OK && options->next.size == 0 && !at.is_revision)
+		status = ary_history_check_restored(history, &at, err);
 	struct ary_history_changes *changes = NULL;
 	if (status == ARY_OK)
 		changes = ary_try_alloc_zeroed(sizeof(*changes));
@@ -250,7 +252,7 @@ static bool is_foreign(const struct ary_history_changes *changes, struct ary_byt
 {
 	/* The restore flag is no data, in any store. */
 	if (ary_restoring_is_key(key))
-		return true;
+		return atomic_load(&changes->store->is_restoring);
 	return changes->placements != NULL &&
 	       (ary_placements_find(changes->placements, key)->state != ARY_PLACEMENT_HERE ||
 		ary_bytes_equal(key, ary_bytes_of(ARY_PLACEMENT_KEY)));
@@ -447,6 +449,9 @@ static enum ary_status begin_key(struct ary_history_changes *changes, const stru
 		status = compare_now(changes, now, &seq, &same, err);
 	if (status != ARY_OK)
 		return status;
+	if (changes->has_value &&
+	    ary_restoring_is_flag(ary_buf_view(&changes->key), changes->value.value))
+		same = true;
 	changes->set = (struct ary_change){
 		.op = ARY_CHANGE_RM,
 		.key = ary_buf_view(&changes->key),

@@ -281,6 +281,17 @@ static enum ary_status finish_export(struct ary_importer *importer, const struct
 	return submit(importer, &write, err);
 }
 
+/* Whether LINE is about the restore flag of another store. Each shard has its own such key, so a
+ * migration leaves the key behind, whatever its value. */
+static bool is_foreign_flag(const struct ary_importer *importer, const struct ary_change *line)
+{
+	if (!ary_restoring_is_key(line->key) || importer->options.may_set_restoring)
+		return false;
+	return importer->options.move != 0 ||
+	       (line->op == ARY_CHANGE_SET ? ary_restoring_names_backup(line->value)
+					   : line->seq > 0);
+}
+
 /* Applies a Set, a removal or a Part. */
 static enum ary_status apply_write(struct ary_importer *importer, const struct ary_change *line,
 				   struct ary_error *err)
@@ -293,9 +304,7 @@ static enum ary_status apply_write(struct ary_importer *importer, const struct a
 	if (status == ARY_OK && importer->options.admit != NULL)
 		status = importer->options.admit(importer->options.allows_context, line,
 						 importer->loose_bytes, &importer->quota, err);
-	/* The restore flag in another store's log is not about this store. */
-	bool is_done = ary_restoring_is_key(line->key) && !importer->options.may_set_restoring &&
-		       (line->op == ARY_CHANGE_SET || line->seq > 0);
+	bool is_done = is_foreign_flag(importer, line);
 	if (status == ARY_OK && line->op != ARY_CHANGE_PART &&
 	    ary_bytes_equal(line->key, ary_bytes_of(ARY_PLACEMENT_KEY)))
 		status = apply_map(importer, line, &is_done, err);

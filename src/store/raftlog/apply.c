@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/number.h"
+#include "change/restoring.h"
 #include "log/filename.h"
 #include "log/scan.h"
 #include "store/commit/key_memory.h"
@@ -270,6 +271,8 @@ static enum ary_status apply_line(void *context, const struct ary_scan_line *lin
 		.size = (uint32_t)line->line.size,
 		.slot = store->committer.active->slot,
 	};
+	if (line->record->op == ARY_OP_SET && ary_restoring_is_key(line->record->key))
+		atomic_store(&store->is_restoring, ary_restoring_line_names_backup(line->line));
 	enum ary_status status = ary_placements_apply_line(store, line, err);
 	if (status == ARY_OK)
 		status = apply_record(store, line->record, &location, err);

@@ -27,7 +27,7 @@ static enum ary_status note_record(void *context, const struct ary_scan_line *li
 	struct verify *verify = context;
 	(void)err;
 	if (ary_restoring_is_key(line->record->key))
-		verify->report.is_restoring = line->record->op == ARY_OP_SET;
+		verify->report.is_restoring = ary_restoring_line_names_backup(line->line);
 	return ARY_OK;
 }
 

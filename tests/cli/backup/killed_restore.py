@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """killed_restore.py PROGRAM HAS_CLUSTERS: see killed_restore.sh."""
 import contextlib
+import datetime
 import glob
 import select
 import shutil
@@ -12,7 +13,7 @@ import threading
 from failures import expect_equal, wait_for
 from nodes import ADMIN, HOST, LIMITED, Site, json_lines, next_address, token_line
 
-FLAG = "aryavarth:restoring"
+FLAG, FLAG_VALUE = "aryavarth:restoring", "revision 1 of store 2"
 KEYS, VALUE = 100, "v" * 1000
 WRITER = "writer"  # the token with the least permission that a restore needs
 
@@ -75,6 +76,10 @@ def is_whole(*target):
     expect_equal(site.run("export", *target).stdout, exported)
 
 
+def now():
+    return datetime.datetime.now(datetime.timezone.utc).strftime("%FT%T.%f")[:-3] + "Z"
+
+
 def server_and_directory():
     node = site.node("single", "--await-data").serve()
     half_restore(node, folder)
@@ -100,10 +105,17 @@ def server_and_directory():
     node.options = ()
     awaits_data(node.serve().wait_for_event("awaiting_data"))
     flagged = node.ask("GET", "/keys/" + FLAG).expect(200).revision()
+    midway = now()
     done = site.run("restore", "--server", node.admin_url, empty, statuses=[3])
     assert "a part of another backup" in done.stderr, done.said
     site.run("restore", "--server", url(node.address), folder)
     node.ask("GET", "/readyz").expect(200)
+    for _ in "segments", "archive":
+        done = site.run("undo", "--at", midway, "--server", node.admin_url, statuses=[1, 3])
+        assert "a restore had not finished" in done.stderr, done.said
+        node.ask("GET", f"/changes?at={midway}&prefix=p/").expect(410)
+        node.ask("GET", f"/changes?undo={now()}").expect(200)
+        node.ask("POST", "/compact").expect(200)
     is_whole("--server", node.admin_url)
     expect_equal(node.ask("GET", "/places").json(), {})
     assert FLAG.encode() not in node.ask("GET", f"/changes?after={flagged}").expect(200).body
@@ -111,8 +123,8 @@ def server_and_directory():
 
 def merge_and_clients():
     node = site.node("merged").serve()
-    line = json_lines([{"cmd": "Set", "key": FLAG, "value": ""}])
-    node.ask("PUT", "/keys/" + FLAG, "").expect(403)
+    line = json_lines([{"cmd": "Set", "key": FLAG, "value": FLAG_VALUE}])
+    node.ask("PUT", "/keys/" + FLAG, FLAG_VALUE).expect(403)
     node.ask("POST", "/changes", b"[%s]" % line).expect(403)
     node.ask("POST", "/changes?restoring", line, token=LIMITED).expect(403)
     node.ask("POST", "/changes", line).expect(200)
@@ -122,12 +134,34 @@ def merge_and_clients():
     flagged = node.ask("GET", "/keys/" + FLAG).expect(200).revision()
     site.run("rm", "--server", url(node.address), FLAG)
     node.ask("GET", "/keys/p/0").expect(200)
-    assert FLAG.encode() not in node.ask("GET", f"/changes?undo={flagged}").expect(200).body
+    for query in f"undo={flagged}", f"at={flagged}", f"after={flagged - 1}":
+        assert FLAG.encode() not in node.ask("GET", "/changes?" + query).expect(200).body
 
     node = site.node("used").serve()
     node.ask("PUT", "/keys/own", "1").expect(201)
     half_restore(node, "--merge", folder)
     node.ask("GET", "/keys/own").expect(200)
+
+
+def clients_value():
+    """An older store may have the flag's key."""
+    node, heir, value = site.node("old").serve(), site.node("heir").serve(), FLAG_VALUE + "."
+    written = node.ask("PUT", "/keys/" + FLAG, value).expect(201).revision()
+    node.ask("DELETE", "/keys/" + FLAG).expect(204)
+    site.run("undo", "--at", str(written), "--server", node.admin_url)
+    node.stop()
+    site.run("verify", "--dir", node.dir)
+    site.run("backup", "--dir", node.dir, folder + "-old")
+    site.run("restore", "--server", heir.admin_url, folder + "-old")
+    heir.move("a", site.node("other").serve())
+    heir.ask("GET", "/readyz").expect(200)
+    expect_equal(heir.ask("GET", "/keys/" + FLAG).expect(200).body, value.encode())
+
+
+def too_small():
+    node = site.node("small", "--disk-reserve-bytes", str(1 << 50)).serve()
+    done = site.run("restore", "--server", node.admin_url, folder, statuses=[3])
+    assert "enlarge the volume" in done.stderr, done.said
 
 
 def cluster():
@@ -185,7 +219,7 @@ with Site(sys.argv[1]) as site:
         for name in ["first.lock", *range(KEYS)])).expect(200)
     site.run("backup", "--server", source.admin_url, folder)
     exported = site.run("export", "--server", source.admin_url).stdout
-    for test in server_and_directory, merge_and_clients, cluster, shards:
+    for test in server_and_directory, merge_and_clients, clients_value, too_small, cluster, shards:
         if test is not cluster or sys.argv[2] == "yes":
             print(test.__name__, flush=True)
             test()

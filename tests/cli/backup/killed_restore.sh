@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: an empty store serves no key until its restore has finished, even if the command and the
 # server are killed. `verify` and `backup` refuse it. A repeated restore ends that, and so does the
-# removal of the restore flag. Imports and clients set no flag.
+# removal of the restore flag. Imports and clients set no flag, and no undo by time returns to it.
 # Tier: tsan_soak
 # shellcheck source=tests/lib/python.sh
 . "$(dirname "$0")/../../lib/python.sh"
