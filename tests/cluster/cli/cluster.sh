@@ -34,11 +34,11 @@ head -c 5000000 /dev/urandom >"$work/large"
 check "a large value through a follower" ask_retrying 201 -T "$work/large" "$follow_url/keys/large"
 check "is the same everywhere" same_everywhere large "$work/large"
 check "a part of it" ask_retrying 206 -H 'Range: bytes=4999990-' "$other_url/keys/large"
-log_bytes() { curl -s "$lead_url/stats" | sed 's/.*"log_bytes":\([0-9]*\).*/\1/'; }
-bytes_before=$(log_bytes)
+leader_bytes() { curl -s "$lead_url/stats" | sed 's/.*"log_bytes":\([0-9]*\).*/\1/'; }
+bytes_before=$(leader_bytes)
 check "it is not there yet" ask_retrying 412 -H 'If-None-Match: *' -T "$work/large" \
 	"$other_url/keys/large"
-check "and no part of it is stored" test "$(log_bytes)" -lt $((bytes_before + 100000))
+check "and no part of it is stored" test "$(leader_bytes)" -lt $((bytes_before + 100000))
 
 # Many at once are more than the connection to the leader takes.
 head -c 400000 "$work/large" >"$work/medium"
