@@ -30,7 +30,7 @@
 #define SIM_OUTER "../"
 #define SIM_ARCHIVE SIM_OUTER "history/"
 
-enum { SIM_SECTOR_BYTES = 512, SIM_INODES_MAX = 512, SIM_NAMES_MAX = 160, SIM_NAME_BYTES = 64 };
+enum { SIM_SECTOR_BYTES = 512, SIM_INODES_MAX = 512, SIM_NAMES_MAX = 256, SIM_NAME_BYTES = 64 };
 
 /* The contents of one sector after an unsynced write. */
 struct sim_version {
