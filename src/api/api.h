@@ -79,6 +79,10 @@ struct ary_tokens;
  * Threads: one at a time. */
 void ary_api_set_tokens(struct ary_api *api, struct ary_tokens *tokens);
 
+/* Adapts the JWT cache and the table of callers to their memory cap. CONNECTIONS_MAX is the limit
+ * of connections that the metrics show from now on. Threads: any. */
+void ary_api_fit_memory(struct ary_api *api, uint64_t connections_max);
+
 /* Begins a graceful shutdown: readiness probes fail from now on. Requests are still answered, with
  * `Connection: close`. */
 void ary_api_set_draining(struct ary_api *api);

@@ -11,6 +11,7 @@
 #include "api/auth/jwks_source.h"
 #include "api/auth/refusals.h"
 #include "api/auth/tokens.h"
+#include "api/auth/user_cache.h"
 #include "api/changes/feed.h"
 #include "api/keys/cold_read.h"
 #include "api/keys/consistency.h"
@@ -25,6 +26,7 @@
 #include "api/proxy/identity.h"
 #include "api/rate/rate.h"
 #include "api/rate/shed.h"
+#include "api/rate/subjects.h"
 #include "api/rate/throttle.h"
 #include "api/routes.h"
 #include "base/alloc.h"
@@ -352,4 +354,14 @@ void ary_api_refuse(struct ary_api *api, struct ary_call *call, unsigned status,
 	(void)ary_problem_respond(call, kind, "%s", detail);
 	call->response.close = true;
 	complete(api, call);
+}
+
+void ary_api_fit_memory(struct ary_api *api, uint64_t connections_max)
+{
+	api->connections_max = connections_max;
+	ary_subjects_fit_memory(api->rate->subjects);
+	ary_mutex_lock(&api->tokens_lock);
+	if (api->tokens != NULL && ary_tokens_users(api->tokens) != NULL)
+		ary_user_cache_fit_memory(ary_tokens_users(api->tokens));
+	ary_mutex_unlock(&api->tokens_lock);
 }

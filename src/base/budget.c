@@ -25,19 +25,22 @@ uint64_t ary_budget_max(const struct ary_budget *budget)
 	return cap == UINT64_MAX ? budget->max : ary_min_u64(budget->max, cap / budget->divisor);
 }
 
-static bool fits_beside(const struct ary_budget *budget, uint64_t used, uint64_t amount)
+static bool fits_beside(uint64_t max, uint64_t used, uint64_t amount)
 {
-	uint64_t max = ary_budget_max(budget);
-
 	return used <= max && amount <= max - used;
 }
 
 bool ary_budget_take(struct ary_budget *budget, uint64_t amount)
 {
+	return ary_budget_take_within(budget, amount, ary_budget_max(budget));
+}
+
+bool ary_budget_take_within(struct ary_budget *budget, uint64_t amount, uint64_t max)
+{
 	uint64_t used = atomic_load(&budget->used);
 
 	do {
-		if (!fits_beside(budget, used, amount))
+		if (!fits_beside(max, used, amount))
 			return false;
 	} while (!atomic_compare_exchange_weak(&budget->used, &used, used + amount));
 	return true;
@@ -52,7 +55,7 @@ bool ary_budget_take_alone(struct ary_budget *budget, uint64_t amount)
 
 bool ary_budget_fits(const struct ary_budget *budget, uint64_t amount)
 {
-	return fits_beside(budget, ary_budget_used(budget), amount);
+	return fits_beside(ary_budget_max(budget), ary_budget_used(budget), amount);
 }
 
 void ary_budget_charge(struct ary_budget *budget, uint64_t amount)

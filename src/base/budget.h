@@ -32,6 +32,10 @@ uint64_t ary_budget_max(const struct ary_budget *budget);
 /* Takes AMOUNT. False: the total would exceed the maximum, and nothing was taken. */
 ARY_MUST_CHECK bool ary_budget_take(struct ary_budget *budget, uint64_t amount);
 
+/* As ary_budget_take, with MAX in place of the maximum. */
+ARY_MUST_CHECK bool ary_budget_take_within(struct ary_budget *budget, uint64_t amount,
+					   uint64_t max);
+
 /* Takes AMOUNT if the budget is unused, even if AMOUNT exceeds the maximum. Without this, an AMOUNT
  * above the maximum could never be taken. False: the budget is in use, and nothing was taken. */
 ARY_MUST_CHECK bool ary_budget_take_alone(struct ary_budget *budget, uint64_t amount);

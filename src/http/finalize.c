@@ -109,7 +109,9 @@ static void check_header_space(struct ary_exchanges *shared, struct ary_http_req
 bool ary_finalize_find_cached(const struct ary_exchanges *shared, struct ary_http_request *request,
 			      uint64_t seq, uint64_t now_ms)
 {
-	if (request->room_bytes < ARY_REPLY_CACHE_ENTRY_BYTES_MAX + ARY_HEADER_SPACE_LIBRARY_BYTES)
+	/* A cached reply lacks `Connection: close`. */
+	if (ary_slots_are_crowded(shared->slots.all) ||
+	    request->room_bytes < ARY_REPLY_CACHE_ENTRY_BYTES_MAX + ARY_HEADER_SPACE_LIBRARY_BYTES)
 		return false;
 	request->cached = ary_reply_cache_find(shared->replies, seq, now_ms);
 	return request->cached != NULL;
@@ -140,6 +142,8 @@ void ary_finalize_response(struct ary_exchanges *shared, struct ary_http_request
 	struct ary_call *call = &request->call;
 
 	if (!call->response.is_cached) {
+		if (ary_slots_are_crowded(shared->slots.all))
+			call->response.close = true;
 		check_header_space(shared, request);
 		if (ary_reply_is_size_only(call))
 			ary_reply_drop_body(&call->response);

@@ -12,12 +12,16 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/diag.h"
+#include "base/memory/memory.h"
 #include "base/number.h"
 #include "env/env.h"
 #include "http/accept/acceptor.h"
 #include "http/exchange.h"
 #include "http/header_space.h"
 #include "net/socket.h"
+
+/* How often a loop adapts to the memory caps. No index uses up ample memory in the longer time. */
+enum { FIT_MS = 250, FIT_AMPLE_MS = 5000 };
 
 struct ary_loop {
 	struct ary_exchanges exchanges;
@@ -27,6 +31,9 @@ struct ary_loop {
 	struct ary_thread thread;
 	bool has_thread;
 	struct ary_listener listener;
+	uint64_t cache_bytes_max;
+	unsigned loops;	 /* how many share the cap of the reply caches */
+	uint64_t fit_ms; /* when to adapt to the memory caps next */
 
 	struct ary_mutex mutex; /* guards the three flags below */
 	struct ary_cond changed;
@@ -73,7 +80,7 @@ static enum ary_status start_daemon(struct ary_loop *loop, const struct ary_loop
 {
 	const union MHD_DaemonInfo *info;
 	struct ary_exchanges *exchanges = &loop->exchanges;
-	size_t memory_bytes = exchanges->room_bytes * (exchanges->library.is_tested ? 1 : 2);
+	size_t memory_bytes = ary_loop_connection_bytes(options->server, options->library_version);
 
 	loop->daemon = MHD_start_daemon(
 		MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME | MHD_USE_ERROR_LOG |
@@ -112,7 +119,7 @@ static int64_t sooner(int64_t a_ms, int64_t b_ms)
 	return a_ms < 0 || (b_ms >= 0 && b_ms < a_ms) ? b_ms : a_ms;
 }
 
-/* Returns how many milliseconds the loop may sleep until its next timer; -1: there is no timer. */
+/* Returns how many milliseconds the loop may sleep until its next timer. */
 static int wait_ms(struct ary_loop *loop)
 {
 	MHD_UNSIGNED_LONG_LONG library_ms;
@@ -121,6 +128,7 @@ static int wait_ms(struct ary_loop *loop)
 				  ary_listener_wait_ms(&loop->listener, now_ms));
 
 	least_ms = sooner(least_ms, ary_loop_slots_wait_ms(&loop->exchanges.slots, now_ms));
+	least_ms = sooner(least_ms, (int64_t)(loop->fit_ms - now_ms));
 	if (MHD_get_timeout(loop->daemon, &library_ms) == MHD_YES) {
 		library_ms = ary_waiters_wait_ms(&loop->exchanges.waiters, library_ms);
 		least_ms = sooner(least_ms, library_ms < INT_MAX ? (int64_t)library_ms : INT_MAX);
@@ -166,6 +174,22 @@ static void take_connections(struct ary_loop *loop)
 	}
 }
 
+/* Gives back what exceeds the memory caps, which shrink as the index grows. */
+static void fit_memory(struct ary_loop *loop)
+{
+	struct ary_exchanges *exchanges = &loop->exchanges;
+	bool is_ample = ary_memory_default_cap(ARY_MEMORY_HOT) == UINT64_MAX;
+
+	loop->fit_ms = exchanges->now_ms + (is_ample ? FIT_AMPLE_MS : FIT_MS);
+	if (exchanges->is_for_probes)
+		return;
+	ary_reply_cache_resize(&loop->replies,
+			       ary_min_u64(loop->cache_bytes_max,
+					   ary_memory_cap(ARY_MEMORY_HOT) / loop->loops));
+	ary_slots_fit_memory(exchanges->slots.all);
+	ary_api_fit_memory(exchanges->api, ary_budget_max(&exchanges->slots.all->used));
+}
+
 /* One iteration of the event loop. If there is work to do at once, it does not wait for events.
  * None is missed, because MHD_run polls libmicrohttpd's sockets itself. */
 static void turn(struct ary_loop *loop, int wait_ms)
@@ -179,6 +203,8 @@ static void turn(struct ary_loop *loop, int wait_ms)
 	exchanges->has_changed = false;
 	exchanges->has_read_value = false;
 	ary_shed_begin_iteration(&exchanges->queue, loop->listener.backlog_ms);
+	if (exchanges->now_ms >= loop->fit_ms)
+		fit_memory(loop);
 	take_connections(loop);
 	ary_deadlines_expire(&exchanges->deadlines, exchanges->now_ms);
 	ary_waiters_resume(&exchanges->waiters);
@@ -243,7 +269,8 @@ enum ary_status ary_loop_create(const struct ary_loop_options *options, struct a
 	loop->exchanges.is_for_probes = options->is_for_probes;
 	loop->exchanges.library = ary_loop_library_of(options->library_version);
 	loop->exchanges.room_bytes = ary_header_space_total(options->server);
-	ary_reply_cache_init(&loop->replies, options->server->cache_bytes_max);
+	loop->cache_bytes_max = options->server->cache_bytes_max;
+	loop->loops = options->server->loops;
 	loop->exchanges.now_ns = ary_monotonic_ns(ary_env_posix());
 	loop->exchanges.now_ms = loop->exchanges.now_ns / 1000000;
 	loop->exchanges.request_stats = ary_request_stats_add_thread(options->api);
@@ -262,6 +289,7 @@ enum ary_status ary_loop_create(const struct ary_loop_options *options, struct a
 		release(loop);
 		return status;
 	}
+	fit_memory(loop);
 	ary_listener_init(&loop->listener, options->acceptor, options->index, &loop->poller);
 	*out = loop;
 	return ARY_OK;
@@ -286,7 +314,7 @@ void ary_loop_turn(struct ary_loop *loop, int wait_ms_max)
 {
 	int own_ms = wait_ms(loop);
 
-	turn(loop, own_ms < 0 || own_ms > wait_ms_max ? wait_ms_max : own_ms);
+	turn(loop, own_ms > wait_ms_max ? wait_ms_max : own_ms);
 }
 
 void ary_loop_quiesce(struct ary_loop *loop)
@@ -339,4 +367,9 @@ struct ary_library ary_loop_library_of(const char *version)
 		.is_tested = strcmp(version, "0.9.75") == 0 || strcmp(version, "1.0.1") == 0,
 		.is_strict = strncmp(version, "0.", 2) != 0,
 	};
+}
+
+size_t ary_loop_connection_bytes(const struct ary_server_options *options, const char *version)
+{
+	return ary_header_space_total(options) * (ary_loop_library_of(version).is_tested ? 1 : 2);
 }

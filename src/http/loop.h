@@ -32,6 +32,9 @@ struct ary_loop_options {
 /* Returns which behaviours the server may rely on in VERSION of libmicrohttpd, such as "0.9.75". */
 struct ary_library ary_loop_library_of(const char *version);
 
+/* The memory that VERSION of libmicrohttpd gets for each connection. */
+size_t ary_loop_connection_bytes(const struct ary_server_options *options, const char *version);
+
 /* Creates a loop, which gets its connections from the acceptor. Returns owned. Fails with BUSY, IO
  * or NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_loop_create(const struct ary_loop_options *options,

@@ -15,18 +15,18 @@ enum { OVERHEAD_BYTES = 512, FIELD_OVERHEAD_BYTES = 128 };
  * again. */
 enum { COUNT_MAX = 1 << 20 };
 
-void ary_reply_cache_init(struct ary_reply_cache *replies, uint64_t bytes_max)
+void ary_reply_cache_resize(struct ary_reply_cache *replies, uint64_t bytes_max)
 {
-	uint64_t count_max = bytes_max / ARY_REPLY_CACHE_ENTRY_BYTES_MAX;
-	size_t count = 1;
+	size_t count = COUNT_MAX;
 
-	*replies = (struct ary_reply_cache){0};
-	if (count_max == 0)
+	while (count > bytes_max / ARY_REPLY_CACHE_ENTRY_BYTES_MAX)
+		count /= 2;
+	if (count == replies->count)
 		return;
-	while (count * 2 <= count_max && count < COUNT_MAX)
-		count *= 2;
-	replies->entries = ary_alloc(count * sizeof(replies->entries[0]));
-	replies->count = count;
+	ary_reply_cache_release(replies);
+	if (count > 0)
+		replies->entries = ary_try_alloc_zeroed(count * sizeof(replies->entries[0]));
+	replies->count = replies->entries != NULL ? count : 0;
 }
 
 bool ary_reply_cache_fits(const struct ary_reply_cache *replies, uint64_t bytes, size_t field_count)

@@ -37,15 +37,16 @@ struct ary_reply_cache {
 };
 
 /* Sizes the cache for BYTES_MAX, rounded down to a power of two. Caches nothing if BYTES_MAX is
- * less than one entry. Aborts if out of memory (this runs at startup). */
-void ary_reply_cache_init(struct ary_reply_cache *replies, uint64_t bytes_max);
+ * less than one entry, or if memory runs out. A new size empties the cache. REPLIES starts all
+ * zero. */
+void ary_reply_cache_resize(struct ary_reply_cache *replies, uint64_t bytes_max);
 
 /* Whether a reply is small enough to cache. BYTES is the memory of its body and header text;
  * FIELD_COUNT is its number of headers. */
 bool ary_reply_cache_fits(const struct ary_reply_cache *replies, uint64_t bytes,
 			  size_t field_count);
 
-/* Returns the cached reply for the value with SEQ, borrowed until the next ary_reply_cache_put.
+/* Returns the cached reply for the value with SEQ, borrowed until the next put or resize.
  * Returns NULL if there is none.
  * A reply has a Last-Modified header only once that time has passed. So this also returns NULL if
  * the cached reply lacks the header, but needs it at NOW_MS. Likewise if the reply has the header,

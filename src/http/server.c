@@ -7,12 +7,26 @@
 #include "api/admin/access_log.h"
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/number.h"
 #include "env/env.h"
 #include "http/accept/acceptor.h"
 #include "http/loop.h"
 #include "http/upstream/client.h"
 #include "http/watch/watchers.h"
 #include "net/tls_terminator.h"
+
+/* What a client counts against its cap. The figures of docs/PERFORMANCE.md are for idle and for
+ * stalled clients, and these lie between them. */
+enum {
+	/* Beside the header space: the request, the socket, and a share of the surplus. */
+	CONNECTION_BYTES = 32 * 1024,
+	/* The session, the socket pair, and a share of the handshakes. */
+	CONNECTION_TLS_BYTES = 48 * 1024,
+	WATCHER_BYTES = 16 * 1024,
+	WATCHER_TLS_BYTES = 16 * 1024,
+	/* So that eight connections are served, however large the header space is. */
+	CONNECTION_BYTES_MAX = 768 * 1024,
+};
 
 struct ary_server {
 	struct ary_wait_group flight;
@@ -74,7 +88,19 @@ static const char plain_reply[] =
 
 static bool give(void *context, int fd)
 {
-	return ary_acceptor_give(context, fd);
+	struct ary_server *server = context;
+
+	return ary_acceptor_give(server->acceptor, fd);
+}
+
+/* A session outlives its HTTP connection until the client has taken the last bytes. */
+static uint64_t sessions_max(void *context)
+{
+	struct ary_server *server = context;
+	uint64_t accepted = ary_slots_accepted_max(&server->slots);
+
+	return accepted == UINT64_MAX ? accepted
+				      : accepted + ary_budget_used(ary_api_watchers(server->api));
 }
 
 static enum ary_status start_tls(struct ary_server *server,
@@ -85,7 +111,8 @@ static enum ary_status start_tls(struct ary_server *server,
 		.credentials = options->credentials,
 		.take = give,
 		.refused = options->has_access_log ? ary_access_log_refusal : NULL,
-		.context = server->acceptor,
+		.sessions_max = sessions_max,
+		.context = server,
 		.plain_reply = ary_bytes_of(plain_reply),
 		.handshakes_max = options->handshakes_max,
 		.connections_max = options->tls_connections_max,
@@ -105,6 +132,26 @@ void ary_server_set_credentials(struct ary_server *server, struct ary_tls_creden
 bool ary_server_set_ca(struct ary_server *server, struct ary_bytes pem)
 {
 	return ary_upstream_set_ca(server->upstream, pem);
+}
+
+/* ---- Memory ---- */
+
+static void follow_caps(struct ary_server *server, const struct ary_server_options *options)
+{
+	bool has_tls = options->credentials != NULL;
+	uint64_t bytes = ary_loop_connection_bytes(options, MHD_get_version()) + CONNECTION_BYTES +
+			 (has_tls ? CONNECTION_TLS_BYTES : 0);
+
+	ary_budget_follow(&server->slots.used, ARY_MEMORY_CONNECTIONS,
+			  (unsigned)ary_min_u64(bytes, CONNECTION_BYTES_MAX));
+	ary_acceptor_follow(server->acceptor, &server->slots);
+	ary_budget_follow(ary_api_watchers(server->api), ARY_MEMORY_WATCHERS,
+			  WATCHER_BYTES + (has_tls ? WATCHER_TLS_BYTES : 0));
+}
+
+unsigned ary_server_connections_max(const struct ary_server *server)
+{
+	return (unsigned)ary_budget_max(&server->slots.used);
 }
 
 /* ---- Start and stop ---- */
@@ -130,12 +177,13 @@ enum ary_status ary_server_start(const struct ary_server_options *options, struc
 	ary_slots_init(&server->slots, options->connections_max);
 	server->acceptor = ary_acceptor_create(options->credentials != NULL ? -1 : listen_fd,
 					       options->loops, connections_max);
+	follow_caps(server, options);
 	loop_options.flight = &server->flight;
 	loop_options.slots = &server->slots;
 	loop_options.acceptor = server->acceptor;
 	loop_options.connections_max = connections_max;
 	loop_options.library_version = MHD_get_version();
-	status = ary_upstream_start(&server->upstream, err);
+	status = ary_upstream_start(&server->slots.used, &server->upstream, err);
 	ary_api_set_upstream(api, server->upstream);
 	if (status == ARY_OK)
 		status = start_loops(server, &loop_options, err);

@@ -10,7 +10,7 @@
  * Load shedding: a connection beyond `connections_max` is called surplus. Its requests get 503,
  * except health probes, and it is closed after the reply. Probes are answered so that an overloaded
  * server is not taken for a dead one. Beyond `surplus_max`, new connections wait in the backlog
- * until one ends.
+ * until one ends. Both limits are lower while memory is short (http/accept/slots.h).
  *
  * With TLS, a thread in front of the loops terminates TLS (net/tls_terminator.h). The loops get
  * plain sockets from that thread.
@@ -66,6 +66,9 @@ struct ary_server_options {
 ARY_MUST_CHECK enum ary_status ary_server_start(const struct ary_server_options *options,
 						struct ary_api *api, struct ary_address *bound_out,
 						struct ary_server **out, struct ary_error *err);
+
+/* How many connections are served at once, with the memory that there is now. */
+unsigned ary_server_connections_max(const struct ary_server *server);
 
 /* New TLS connections use CREDENTIALS (taken). The server must have been started with TLS. */
 void ary_server_set_credentials(struct ary_server *server, struct ary_tls_credentials *credentials);

@@ -18,6 +18,7 @@
 
 #include "base/bytes.h"
 #include "base/number.h"
+#include "net/buffers.h"
 
 enum { BACKLOG = 1024 };
 
@@ -418,7 +419,7 @@ void ary_net_prepare_stream(int fd, uint64_t timeout_ms)
 	const unsigned timeout = timeout_ms < INT_MAX ? (unsigned)timeout_ms : INT_MAX;
 	const int on = 1;
 	const int off = 0;
-	const int unsent = UNSENT_BYTES_MAX;
+	const int unsent = (int)ary_buffers_fit(UNSENT_BYTES_MAX);
 
 	(void)setsockopt(fd, IPPROTO_TCP, TCP_CORK, &off, sizeof(off));
 	(void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));

@@ -14,6 +14,7 @@
 #include <sys/socket.h>
 
 #include "base/alloc.h"
+#include "net/buffers.h"
 #include "net/socket.h"
 #include "net/tls_private.h"
 
@@ -64,14 +65,21 @@ static void drop_packet(struct ary_tls_connection *connection)
 	connection->packet_offset = 0;
 }
 
-void ary_tls_connection_destroy(struct ary_tls_connection *connection)
+void ary_tls_connection_end_session(struct ary_tls_connection *connection)
 {
 	if (connection->packet != NULL)
 		drop_packet(connection);
 	if (connection->session != NULL)
 		gnutls_deinit(connection->session);
 	ary_tls_credentials_unref(connection->credentials);
+	connection->session = NULL;
+	connection->credentials = NULL;
 	ary_buf_release(&connection->unsent);
+}
+
+void ary_tls_connection_destroy(struct ary_tls_connection *connection)
+{
+	ary_tls_connection_end_session(connection);
 	close_side(&connection->client);
 	close_side(&connection->server);
 	free(connection);
@@ -353,9 +361,10 @@ static bool send_burst(struct ary_tls_connection *connection, struct ary_bytes b
 static bool relay_from_server(struct ary_tls_connection *connection)
 {
 	uint8_t burst[BURST_BYTES];
+	size_t size = ary_buffers_fit(sizeof(burst));
 
 	for (int i = 0; i < BURSTS_MAX && !has_unsent(connection); i++) {
-		ssize_t got = recv(connection->server.fd, burst, sizeof(burst), 0);
+		ssize_t got = recv(connection->server.fd, burst, size, 0);
 
 		if (got < 0 && (errno == EAGAIN || errno == EINTR))
 			break;
@@ -368,7 +377,7 @@ static bool relay_from_server(struct ary_tls_connection *connection)
 		}
 		if (!send_burst(connection, (struct ary_bytes){burst, (size_t)got}))
 			return false;
-		if ((size_t)got < sizeof(burst))
+		if ((size_t)got < size)
 			break;
 	}
 	return true;

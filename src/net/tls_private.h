@@ -60,7 +60,7 @@ struct ary_tls_connection {
 	/* the unencrypted socket to our HTTP server; closed when that server has closed its end */
 	struct ary_tls_side server;
 	/* `credentials` and `session` are owned. Both are NULL until the client's first byte
-	 * arrives. */
+	 * arrives, and in the state CLOSING. */
 	struct ary_tls_credentials *credentials;
 	gnutls_session_t session;
 	gnutls_packet_t packet; /* decrypted record for the server; NULL: none is pending */
@@ -82,6 +82,9 @@ struct ary_tls_connection {
  * updated each time KEY_BYTES_MAX bytes have been sent. The caller owns the result. If out of
  * memory, closes FD and returns NULL. */
 ARY_MUST_CHECK struct ary_tls_connection *ary_tls_connection_create(int fd, uint64_t key_bytes_max);
+
+/* Frees the TLS session and the buffers of CONNECTION, which has nothing more to relay. */
+void ary_tls_connection_end_session(struct ary_tls_connection *connection);
 
 /* Takes CONNECTION, and closes its sockets. */
 void ary_tls_connection_destroy(struct ary_tls_connection *connection);

@@ -6,9 +6,11 @@
 #include <sys/socket.h>
 
 #include "base/alloc.h"
+#include "base/memory/memory.h"
 #include "base/number.h"
 #include "env/env.h"
 #include "env/thread.h"
+#include "net/buffers.h"
 #include "net/client_address.h"
 #include "net/poller.h"
 #include "net/socket.h"
@@ -21,6 +23,12 @@ enum {
 	PAUSE_MS = 10,
 	/* How long a client may take to close its connection after the end of the reply. */
 	CLOSE_MS = 5000,
+	/* While memory is short, a handshake of this age yields to a new client. */
+	STALL_MS = 3000,
+	/* The cap of connections allows one handshake (20 KiB) for each of so many bytes. */
+	CAP_BYTES_PER_HANDSHAKE = 256 * 1024,
+	/* Likewise for a connection in the state CLOSING (2 KiB). */
+	CAP_BYTES_PER_CLOSING = 32 * 1024,
 };
 
 /* The connections that are in one state, oldest first. All have the same timeout, so the first one
@@ -113,6 +121,8 @@ static void set_state(struct ary_tls_terminator *tls, struct ary_tls_connection 
 		move(tls, connection, state);
 	if (state == ARY_TLS_GONE)
 		return;
+	if (state == ARY_TLS_CLOSING)
+		ary_tls_connection_end_session(connection);
 	unsigned wants = ary_tls_connection_server_wants(connection);
 	if (!watch(tls, &connection->client, ary_tls_connection_client_wants(connection), true) ||
 	    !watch(tls, &connection->server, wants, wants != 0 || connection->has_server_ended))
@@ -141,6 +151,27 @@ static void free_gone(struct ary_tls_terminator *tls)
 
 /* ---- Accepting ---- */
 
+static uint64_t handshakes_max(const struct ary_tls_terminator *tls)
+{
+	return ary_min_u64(tls->options.handshakes_max,
+			   ary_memory_default_cap(ARY_MEMORY_CONNECTIONS) /
+				   CAP_BYTES_PER_HANDSHAKE);
+}
+
+/* Whether memory allows another client, if need be in place of the oldest handshake. */
+static bool has_memory(const struct ary_tls_terminator *tls)
+{
+	const struct list *handshakes = &tls->lists[ARY_TLS_HANDSHAKE];
+	uint64_t sessions = tls->lists[ARY_TLS_OPEN].count + tls->lists[ARY_TLS_BLOCKED].count;
+	uint64_t max = handshakes_max(tls);
+
+	if (tls->options.sessions_max != NULL &&
+	    sessions >= tls->options.sessions_max(tls->options.context))
+		return false;
+	return handshakes->count < max || max == tls->options.handshakes_max ||
+	       first_of(handshakes)->deadline_ms - handshakes->timeout_ms + STALL_MS <= tls->now_ms;
+}
+
 static void add_connection(struct ary_tls_terminator *tls, int fd)
 {
 	struct list *handshakes = &tls->lists[ARY_TLS_HANDSHAKE];
@@ -149,9 +180,10 @@ static void add_connection(struct ary_tls_terminator *tls, int fd)
 
 	if (connection == NULL)
 		return;
-	if (handshakes->count >= tls->options.handshakes_max)
+	if (handshakes->count >= handshakes_max(tls))
 		move(tls, first_of(handshakes), ARY_TLS_GONE);
 	ary_net_prepare_stream(fd, tls->options.reply_timeout_ms);
+	ary_buffers_bound_tcp(fd);
 	append_to(handshakes, connection);
 	set_state(tls, connection, ARY_TLS_HANDSHAKE, true);
 }
@@ -160,7 +192,8 @@ static void accept_some(struct ary_tls_terminator *tls)
 {
 	for (int i = 0; i < ACCEPTS_MAX; i++) {
 		int fd;
-		enum ary_status status = ary_net_accept(tls->options.listen_fd, &fd);
+		enum ary_status status =
+			has_memory(tls) ? ary_net_accept(tls->options.listen_fd, &fd) : ARY_BUSY;
 
 		if (status == ARY_BUSY)
 			tls->listens_from_ms = tls->now_ms + PAUSE_MS;
@@ -205,6 +238,7 @@ static bool open_connection(struct ary_tls_terminator *tls, struct ary_tls_conne
 
 	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends) != 0)
 		return false;
+	ary_buffers_bound_pair(ends);
 	if (!tls->options.take(tls->options.context, ends[1])) {
 		ary_net_close(ends[0]);
 		ary_net_close(ends[1]);
@@ -269,6 +303,12 @@ static void handle_event(struct ary_tls_terminator *tls, const struct ary_poller
 
 static void expire(struct ary_tls_terminator *tls)
 {
+	const struct list *closing = &tls->lists[ARY_TLS_CLOSING];
+
+	while (closing->count > 0 &&
+	       closing->count >
+		       ary_memory_default_cap(ARY_MEMORY_CONNECTIONS) / CAP_BYTES_PER_CLOSING)
+		move(tls, first_of(closing), ARY_TLS_GONE);
 	for (int state = 0; state < ARY_TLS_GONE; state++) {
 		struct list *list = &tls->lists[state];
 

@@ -6,6 +6,9 @@
  * side has taken everything, so it buffers little. Handshakes cost the server no resources. If too
  * many clients stall in a handshake, the oldest one is dropped. With libmicrohttpd's own TLS, each
  * such client would cause a busy loop.
+ *
+ * While memory is short, fewer handshakes run at once. Further clients wait in the listen backlog
+ * until a handshake ends, or has stalled for three seconds.
  * Threads: start, quiesce and stop belong to one thread. */
 #ifndef ARY_NET_TLS_TERMINATOR_H
 #define ARY_NET_TLS_TERMINATOR_H
@@ -29,6 +32,9 @@ struct ary_tls_terminator_options {
 	/* Reports why the client with the numeric address CLIENT (empty: unknown) was refused. May
 	 * be NULL. Called on the TLS thread. */
 	void (*refused)(const char *client, const char *reason);
+	/* Returns how many connections fit into memory now, without handshakes. May be NULL. Called
+	 * on the TLS thread, until ary_tls_terminator_quiesce. */
+	uint64_t (*sessions_max)(void *context);
 	void *context;
 	struct ary_bytes plain_reply;  /* sent to clients that speak HTTP without TLS; borrowed */
 	unsigned handshakes_max;       /* most handshakes in progress at once */

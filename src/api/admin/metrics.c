@@ -235,6 +235,11 @@ static void add_request_stats(struct report *report, struct ary_api *api)
 	    ary_request_stats_connections(first));
 	add(report, "aryavarth_watchers", "gauge", "Clients that read the change feed.",
 	    ary_budget_used(&api->watchers));
+	add(report, "aryavarth_connections_max", "gauge",
+	    "The limit of connections that is in force.", api->connections_max);
+	add(report, "aryavarth_watchers_max", "gauge",
+	    "The limit of watchers that is in force, without the reserves.",
+	    ary_budget_max(&api->watchers));
 }
 
 static void add_rate(struct report *report, struct ary_rate *rate)

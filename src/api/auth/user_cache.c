@@ -5,10 +5,13 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/memory/memory.h"
+#include "base/number.h"
 
 enum {
 	WAYS = 8,
-	SETS = ARY_USER_CACHE_SLOTS / WAYS,
+	SETS_MAX = ARY_USER_CACHE_SLOTS / WAYS,
+	GRANT_BYTES_MIN = 512, /* sizes the table */
 	GRANT_BYTES_MAX = ARY_USER_CACHE_BYTES / 64,
 	TAIL_BYTES = 43,    /* the shortest signature, that of HS256 */
 	JWT_BYTES_MIN = 65, /* a header and that signature take as much */
@@ -22,20 +25,32 @@ struct slot {
 
 struct ary_user_cache {
 	/* In each set, the most recently used grant is the first, and the free slots are last. */
-	struct slot sets[SETS][WAYS];
+	struct slot (*sets)[WAYS];
+	size_t set_count; /* a power of two */
 	size_t bytes;
+	size_t bytes_max;
 	size_t hand; /* the set that gives up a grant when the memory is used up */
 };
 
 struct ary_user_cache *ary_user_cache_create(void)
 {
-	return ARY_NEW(struct ary_user_cache);
+	struct ary_user_cache *cache = ARY_NEW(struct ary_user_cache);
+
+	ary_user_cache_fit_memory(cache);
+	return cache;
+}
+
+static void free_sets(struct ary_user_cache *cache)
+{
+	for (size_t i = 0; i < cache->set_count * WAYS; i++)
+		ary_grant_unref(cache->sets[i / WAYS][i % WAYS].grant);
+	free(cache->sets);
 }
 
 void ary_user_cache_destroy(struct ary_user_cache *cache)
 {
-	for (size_t i = 0; cache != NULL && i < ARY_USER_CACHE_SLOTS; i++)
-		ary_grant_unref(cache->sets[i / WAYS][i % WAYS].grant);
+	if (cache != NULL)
+		free_sets(cache);
 	free(cache);
 }
 
@@ -64,7 +79,7 @@ static uint32_t word_of(const uint8_t *key, size_t index)
 
 static struct slot *set_of(struct ary_user_cache *cache, const uint8_t *key)
 {
-	return cache->sets[word_of(key, 0) % SETS];
+	return cache->sets[word_of(key, 0) & (cache->set_count - 1)];
 }
 
 /* The way of SET that has the grant with DIGEST, or WAYS. */
@@ -114,15 +129,31 @@ struct ary_grant *ary_user_cache_find(struct ary_user_cache *cache,
 /* Evicts the least recently used grant of one set after another, until BYTES more fit. */
 static void make_room(struct ary_user_cache *cache, size_t bytes)
 {
-	while (cache->bytes + bytes > ARY_USER_CACHE_BYTES) {
+	while (cache->bytes + bytes > cache->bytes_max) {
 		struct slot *set = cache->sets[cache->hand];
 		size_t way = WAYS - 1;
 
 		while (way > 0 && set[way].grant == NULL)
 			way--;
 		evict(cache, set, way);
-		cache->hand = (cache->hand + 1) % SETS;
+		cache->hand = (cache->hand + 1) % cache->set_count;
 	}
+}
+
+void ary_user_cache_fit_memory(struct ary_user_cache *cache)
+{
+	uint64_t bytes = ary_min_u64(ARY_USER_CACHE_BYTES, ary_memory_cap(ARY_MEMORY_JWTS) / 4 * 3);
+	size_t count = SETS_MAX;
+
+	while (count > 1 && count * WAYS * GRANT_BYTES_MIN > bytes)
+		count /= 2;
+	if (count != cache->set_count) {
+		free_sets(cache);
+		*cache = (struct ary_user_cache){.set_count = count};
+		cache->sets = ary_alloc(count * sizeof(cache->sets[0]));
+	}
+	cache->bytes_max = (size_t)bytes;
+	make_room(cache, 0);
 }
 
 void ary_user_cache_add(struct ary_user_cache *cache, struct ary_grant *grant)
@@ -131,7 +162,7 @@ void ary_user_cache_add(struct ary_user_cache *cache, struct ary_grant *grant)
 	size_t way = find_way(set, grant->cache_key);
 	size_t bytes = ary_grant_bytes(grant);
 
-	if (bytes > GRANT_BYTES_MAX)
+	if (bytes > GRANT_BYTES_MAX || bytes > cache->bytes_max / 2)
 		return;
 	/* Two threads may have verified the same token. */
 	evict(cache, set, way < WAYS ? way : WAYS - 1);

@@ -8,7 +8,8 @@
  *
  * Only verified tokens are added, so forged ones evict nothing. An evicted grant stays valid for
  * the requests that hold it.
- * Limits: ARY_USER_CACHE_SLOTS grants, of ARY_USER_CACHE_BYTES together.
+ * Limits: ARY_USER_CACHE_SLOTS grants, of ARY_USER_CACHE_BYTES together. While memory is short,
+ * the cache has three quarters of the cap ARY_MEMORY_JWTS.
  * Threads: one at a time. */
 #ifndef ARY_API_AUTH_USER_CACHE_H
 #define ARY_API_AUTH_USER_CACHE_H
@@ -25,6 +26,9 @@ struct ary_user_cache *ary_user_cache_create(void);
 /* Takes CACHE (NULL is fine). */
 void ary_user_cache_destroy(struct ary_user_cache *cache);
 
+/* Adapts CACHE to the memory cap. A new number of slots empties it. */
+void ary_user_cache_fit_memory(struct ary_user_cache *cache);
+
 /* Writes the key of TOKEN to OUT. SECRET must be the same in all calls. False: TOKEN is too short
  * for a JWT. Threads: any. */
 bool ary_user_cache_key(const struct ary_hash_secret *secret, struct ary_bytes token,
@@ -36,7 +40,7 @@ struct ary_grant *ary_user_cache_find(struct ary_user_cache *cache,
 				      const uint8_t key[ARY_SHA256_BYTES]);
 
 /* Takes a reference to GRANT, and evicts others to make room. Skips a grant that would take more
- * than 1/64 of the memory. */
+ * than 1/64 of ARY_USER_CACHE_BYTES, or half of what the cache may have now. */
 void ary_user_cache_add(struct ary_user_cache *cache, struct ary_grant *grant);
 
 #endif

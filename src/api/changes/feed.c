@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "api/changes/feed.h"
 
+#include "api/auth/grant.h"
 #include "api/message/context.h"
 #include "api/message/negotiate.h"
 #include "api/message/problem.h"
@@ -154,6 +155,19 @@ static enum ary_step check_store(struct ary_call *call)
 				   "%s", err.text);
 }
 
+/* The limit of watchers for CALL. While memory lowers it, watchers must not lock out a backup. So
+ * there is one reserve for requests that do not wait, and one for callers without a JWT. */
+static uint64_t watchers_max(const struct ary_api *api, const struct ary_call *call)
+{
+	uint64_t max = ary_budget_max(&api->watchers);
+
+	if (!call->changes.follows && call->changes.wait_ms == 0)
+		max += ARY_CHANGES_RESERVE;
+	if (call->grant == NULL || !call->grant->is_user)
+		max += ARY_CHANGES_RESERVE;
+	return ary_min_u64(max, api->watchers.max);
+}
+
 enum ary_step ary_changes_get(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_changes *changes = &call->changes;
@@ -177,12 +191,13 @@ enum ary_step ary_changes_get(struct ary_api *api, struct ary_call *call)
 	if (changes->follows && ary_api_phase(api) == ARY_PHASE_DRAINING)
 		return ary_problem_respond(call, ARY_PROBLEM_SHUTTING_DOWN,
 					   "the server accepts no new watchers");
-	if (!ary_budget_take(&api->watchers, 1))
+	changes->wait_ms = changes->follows ? 0 : ary_prefer_wait_ms(call);
+	uint64_t max = watchers_max(api, call);
+	if (!ary_budget_take_within(&api->watchers, 1, max))
 		return ary_problem_respond(call, ARY_PROBLEM_TOO_MANY_WATCHERS,
 					   "%llu clients read the change feed, which is the limit",
-					   (unsigned long long)api->watchers.max);
+					   (unsigned long long)max);
 	changes->grant = call->grant;
-	changes->wait_ms = changes->follows ? 0 : ary_prefer_wait_ms(call);
 	compose_head(call);
 	return ARY_STEP_HIJACK;
 }

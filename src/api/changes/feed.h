@@ -21,6 +21,9 @@
  * that event has no data. */
 #define ARY_CHANGES_RETRY "retry: 2000\n"
 
+/* The watchers in each of the two reserves beyond a limit that memory has lowered. */
+enum { ARY_CHANGES_RESERVE = 4 };
+
 /* Replaces the 503 or 429 of CALL by an empty event stream, if CALL asks for Server-Sent Events.
  * A browser's EventSource reconnects after an empty stream, but not after an error. */
 void ary_changes_replace_refusal(struct ary_call *call);

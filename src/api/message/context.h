@@ -43,6 +43,7 @@ struct ary_api {
 	atomic_bool is_locked_out; /* another process has locked the data directory */
 	struct ary_budget flight_bytes;
 	struct ary_budget long_body_bytes; /* memory for bodies longer than one chunk */
+	_Atomic uint64_t connections_max;  /* the limit in force, for the metrics */
 	struct ary_budget watchers;	   /* slots for change feed connections */
 	struct ary_rate *rate;		   /* owned; see api/rate/rate.h */
 	struct ary_shed *shed;		   /* owned; see api/rate/shed.h */

@@ -384,8 +384,8 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 		RETRY},
 	[ARY_PROBLEM_TOO_MANY_CONNECTIONS] = {
 		"too-many-connections", 503, 1, "Too many connections",
-		"The number of connections has reached --connections-max. Beyond it, only health "
-		"probes are answered.",
+		"The number of connections has reached --connections-max, or what the memory "
+		"limit allows. Beyond that, only health probes are answered.",
 		RETRY},
 	[ARY_PROBLEM_TOO_MANY_WATCHERS] = {
 		"too-many-watchers", 503, 5, "Too many watchers",

@@ -7,14 +7,19 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/hash.h"
+#include "base/memory/memory.h"
 #include "base/number.h"
 #include "env/thread.h"
+
+/* The memory of a subject with a usual name. */
+enum { SUBJECT_BYTES = 128 };
 
 struct ary_subjects {
 	struct ary_env *env;
 	struct ary_hash_secret secret;
 	struct ary_mutex lock; /* guards all that follows */
 	uint64_t count;
+	size_t group_chains; /* the chains in a group: a power of two */
 	struct ary_subject *chains[ARY_SUBJECTS_CHAINS];
 };
 
@@ -24,6 +29,7 @@ struct ary_subjects *ary_subjects_create(struct ary_env *env)
 	uint8_t *secret = subjects->secret.bytes;
 
 	subjects->env = env;
+	subjects->group_chains = 1;
 	ary_mutex_init(&subjects->lock);
 	if (ary_random(env, secret, ARY_HASH_SECRET_BYTES, NULL) == ARY_OK)
 		return subjects;
@@ -59,21 +65,24 @@ static double level_at(const struct ary_subject *subject, uint64_t now_ns)
 	return subject->level > sunk ? subject->level - sunk : 0;
 }
 
-/* Evicts the idle subject of CHAIN with the lowest level, if CHAIN has no room for another
- * idle subject. Returns whether it did. */
-static bool evict_locked(struct ary_subjects *subjects, struct ary_subject **chain, uint64_t now_ns)
+/* Evicts the idle subject with the lowest level in the group of CHAIN, if that group has no room
+ * for another idle subject. Returns whether it did. */
+static bool evict_locked(struct ary_subjects *subjects, size_t chain, uint64_t now_ns)
 	ARY_REQUIRES(&subjects->lock)
 {
+	struct ary_subject **group = &subjects->chains[chain - chain % subjects->group_chains];
 	struct ary_subject **lowest = NULL;
 	struct ary_subject *evicted;
 	size_t idle = 0;
 
-	for (struct ary_subject **link = chain; *link != NULL; link = &(*link)->next) {
-		if (atomic_load(&(*link)->requests) > 0)
-			continue;
-		idle++;
-		if (lowest == NULL || level_at(*link, now_ns) < level_at(*lowest, now_ns))
-			lowest = link;
+	for (size_t i = 0; i < subjects->group_chains; i++) {
+		for (struct ary_subject **link = &group[i]; *link != NULL; link = &(*link)->next) {
+			if (atomic_load(&(*link)->requests) > 0)
+				continue;
+			idle++;
+			if (lowest == NULL || level_at(*link, now_ns) < level_at(*lowest, now_ns))
+				lowest = link;
+		}
 	}
 	if (lowest == NULL || idle < ARY_SUBJECTS_IDLE_MAX)
 		return false;
@@ -82,6 +91,33 @@ static bool evict_locked(struct ary_subjects *subjects, struct ary_subject **cha
 	free(evicted);
 	subjects->count--;
 	return true;
+}
+
+/* Halves the number of groups. */
+static void merge_groups_locked(struct ary_subjects *subjects) ARY_REQUIRES(&subjects->lock)
+{
+	uint64_t now_ns = ary_monotonic_ns(subjects->env);
+
+	subjects->group_chains *= 2;
+	for (size_t chain = 0; chain < ARY_SUBJECTS_CHAINS; chain += subjects->group_chains) {
+		while (evict_locked(subjects, chain, now_ns))
+			continue;
+	}
+}
+
+void ary_subjects_fit_memory(struct ary_subjects *subjects)
+{
+	uint64_t groups = ary_memory_cap(ARY_MEMORY_JWTS) / 4 / SUBJECT_BYTES /
+			  ARY_SUBJECTS_IDLE_MAX;
+	size_t chains = 1;
+
+	while (chains < ARY_SUBJECTS_CHAINS && ARY_SUBJECTS_CHAINS / chains > groups)
+		chains *= 2;
+	ary_mutex_lock(&subjects->lock);
+	while (subjects->group_chains < chains)
+		merge_groups_locked(subjects);
+	subjects->group_chains = chains;
+	ary_mutex_unlock(&subjects->lock);
 }
 
 static struct ary_subject *add_locked(struct ary_subjects *subjects, uint64_t id,
@@ -94,7 +130,7 @@ static struct ary_subject *add_locked(struct ary_subjects *subjects, uint64_t id
 
 	if (subject == NULL)
 		return NULL;
-	while (evict_locked(subjects, chain, now_ns))
+	while (evict_locked(subjects, id % ARY_SUBJECTS_CHAINS, now_ns))
 		continue;
 	subject->id = id;
 	subject->is_user = is_user;

@@ -7,10 +7,12 @@
  *
  * A subject without open requests is idle. A hash chain keeps ARY_SUBJECTS_IDLE_MAX idle subjects,
  * and evicts the one with the lowest level, which is usually 0. The hash is keyed. So to get a
- * level forgotten, a client must fill most of the table with higher ones.
+ * level forgotten, a client must fill most of the table with higher ones. While memory is short,
+ * a group of chains shares these idle subjects.
  *
  * Threads: any.
- * Limits: about 65,000 subjects, beside those with open requests. */
+ * Limits: about 65,000 subjects, beside those with open requests. They have a quarter of the cap
+ * ARY_MEMORY_JWTS. */
 #ifndef ARY_API_RATE_SUBJECTS_H
 #define ARY_API_RATE_SUBJECTS_H
 
@@ -53,6 +55,9 @@ struct ary_subjects *ary_subjects_create(struct ary_env *env);
 
 /* Takes SUBJECTS. No subject may have an open request. */
 void ary_subjects_destroy(struct ary_subjects *subjects);
+
+/* Adapts SUBJECTS to the memory cap, and evicts the idle subjects that exceed it. */
+void ary_subjects_fit_memory(struct ary_subjects *subjects);
 
 /* Finds or adds the subject NAME, and adds 1 to its `requests`. A user (JWT) and a token of the
  * file are different subjects, even with the same NAME. Returns borrowed until the caller subtracts

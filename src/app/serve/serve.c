@@ -134,7 +134,8 @@ static enum ary_status start_when_free(struct serve *serve, bool is_for_probes,
 		 "address=%s%s%s:%u threads=%u connections_max=%u tls=%s", is_v6 ? "[" : "",
 		 bound.host, is_v6 ? "]" : "", (unsigned)bound.port,
 		 is_for_probes ? 1 : options->loops,
-		 is_for_probes ? ARY_PROBE_CONNECTIONS_MAX : options->connections_max,
+		 is_for_probes ? ARY_PROBE_CONNECTIONS_MAX
+			       : ary_server_connections_max(serve->server),
 		 !is_for_probes && options->credentials != NULL ? "true" : "false");
 	return ARY_OK;
 }

@@ -26,6 +26,10 @@ bool ary_memory_set_index_bytes(uint64_t bytes);
 /* The most bytes for USE. UINT64_MAX: no cap. */
 uint64_t ary_memory_cap(enum ary_memory_use use);
 
+/* As ary_memory_cap, even if the user has set the option of USE. For buffers that the option does
+ * not size. */
+uint64_t ary_memory_default_cap(enum ary_memory_use use);
+
 /* Returns WANTED_BYTES, or the cap of USE if that is less. */
 uint64_t ary_memory_fit(enum ary_memory_use use, uint64_t wanted_bytes);
 

@@ -10,6 +10,7 @@
 #include "base/budget.h"
 #include "base/bytes.h"
 #include "env/thread.h"
+#include "net/buffers.h"
 #include "net/socket.h"
 
 /* ---- All loops ---- */
@@ -31,6 +32,7 @@ struct inbox {
 struct ary_acceptor {
 	int listen_fd;
 	struct ary_budget room;
+	const struct ary_slots *slots; /* NULL: only `room` limits the connections */
 	unsigned count;
 	struct inbox inboxes[];
 };
@@ -46,6 +48,11 @@ struct ary_acceptor *ary_acceptor_create(int listen_fd, unsigned loops, unsigned
 	for (unsigned i = 0; i < loops; i++)
 		ary_mutex_init(&acceptor->inboxes[i].lock);
 	return acceptor;
+}
+
+void ary_acceptor_follow(struct ary_acceptor *acceptor, const struct ary_slots *slots)
+{
+	acceptor->slots = slots;
 }
 
 void ary_acceptor_destroy(struct ary_acceptor *acceptor)
@@ -83,6 +90,12 @@ void ary_acceptor_set_wake(struct ary_acceptor *acceptor, unsigned loop, struct 
 bool ary_acceptor_has_room(const struct ary_acceptor *acceptor)
 {
 	return ary_budget_fits(&acceptor->room, 1);
+}
+
+static bool has_memory(const struct ary_acceptor *acceptor)
+{
+	return acceptor->slots == NULL ||
+	       ary_budget_used(&acceptor->room) < ary_slots_accepted_max(acceptor->slots);
 }
 
 /* The loop with the fewest connections. If several have as few, prefers LOOP itself, because that
@@ -130,6 +143,8 @@ static enum ary_status accept_one(struct ary_acceptor *acceptor, unsigned loop,
 	enum ary_status status;
 	int fd;
 
+	if (!has_memory(acceptor))
+		return ARY_BUSY;
 	if (!ary_budget_take(&acceptor->room, 1))
 		return ARY_NOT_FOUND;
 	status = ary_net_accept(acceptor->listen_fd, &fd);
@@ -139,6 +154,7 @@ static enum ary_status accept_one(struct ary_acceptor *acceptor, unsigned loop,
 	}
 	if (backlog_ms_out != NULL)
 		*backlog_ms_out = ary_net_backlog_ms(acceptor->listen_fd, fd);
+	ary_buffers_bound_tcp(fd);
 	inbox = choose(acceptor, loop);
 	if (put(inbox, fd, inbox == &acceptor->inboxes[loop]))
 		return ARY_OK;
@@ -149,7 +165,7 @@ static enum ary_status accept_one(struct ary_acceptor *acceptor, unsigned loop,
 
 bool ary_acceptor_give(struct ary_acceptor *acceptor, int fd)
 {
-	if (!ary_budget_take(&acceptor->room, 1))
+	if (!has_memory(acceptor) || !ary_budget_take(&acceptor->room, 1))
 		return false;
 	if (put(choose(acceptor, 0), fd, false))
 		return true;
@@ -283,4 +299,6 @@ void ary_listener_count(struct ary_listener *listener, unsigned connections)
 		return;
 	ary_acceptor_leave(listener->acceptor, listener->loop, listener->connections - connections);
 	listener->connections = connections;
+	/* Descriptors and memory have become free. */
+	listener->listens_from_ms = 0;
 }

@@ -15,6 +15,7 @@
 
 #include "base/attr.h"
 #include "base/status.h"
+#include "http/accept/slots.h"
 #include "net/poller.h"
 
 struct ary_acceptor;
@@ -23,6 +24,10 @@ struct ary_acceptor;
  * together. Borrows LISTEN_FD until no loop accepts any more. If LISTEN_FD is -1, all connections
  * come from ary_acceptor_give. Returns owned. */
 struct ary_acceptor *ary_acceptor_create(int listen_fd, unsigned loops, unsigned connections_max);
+
+/* Also limits the connections to ary_slots_accepted_max of SLOTS (borrowed). Call it before the
+ * loops start. */
+void ary_acceptor_follow(struct ary_acceptor *acceptor, const struct ary_slots *slots);
 
 /* Frees ACCEPTOR (NULL is fine), and closes the connections that no event loop has taken. */
 void ary_acceptor_destroy(struct ary_acceptor *acceptor);

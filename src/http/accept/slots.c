@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 #include "http/accept/slots.h"
 
+#include "base/number.h"
 #include "net/socket.h"
 
 void ary_slots_init(struct ary_slots *slots, uint64_t max)
 {
 	ary_budget_init(&slots->used, max);
+	atomic_init(&slots->crowded_above, UINT64_MAX);
 	ary_mutex_init(&slots->lock);
 	TAILQ_INIT(&slots->evictable);
 }
@@ -75,6 +77,25 @@ static bool evict(struct ary_slots *all)
 	}
 	ary_mutex_unlock(&all->lock);
 	return oldest != NULL;
+}
+
+void ary_slots_fit_memory(struct ary_slots *slots)
+{
+	uint64_t max = ary_budget_max(&slots->used);
+
+	slots->crowded_above = max < slots->used.max ? max - max / 4 : UINT64_MAX;
+	while (ary_slots_are_crowded(slots) && evict(slots))
+		ary_budget_give(&slots->used, 1);
+}
+
+/* Probes need their surplus also while more slots are in use than a shrunken limit allows. */
+uint64_t ary_slots_accepted_max(const struct ary_slots *slots)
+{
+	uint64_t max = ary_budget_max(&slots->used);
+
+	if (max == slots->used.max)
+		return UINT64_MAX;
+	return ary_max_u64(max, ary_budget_used(&slots->used)) + max / 4;
 }
 
 void ary_slot_open(struct ary_loop_slots *slots, struct ary_slot *slot, uint64_t now_ms)

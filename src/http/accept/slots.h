@@ -5,6 +5,10 @@
  * connection that has been idle for longest, if that is ARY_SLOT_IDLE_MS or more. So clients that
  * only keep their connections open cannot lock others out.
  *
+ * While memory lowers the limit, clients take turns. The slots are *crowded* if more than three
+ * quarters are in use. Then each response closes its connection, and idle connections are evicted
+ * before a newcomer asks. This also brings the connections down to a limit that has shrunk.
+ *
  * Each loop queues its idle connections without a lock. Only those that stay idle move on to the
  * queue that all loops share, so a busy connection takes no lock. Every step costs O(1).
  * Threads: a slot and its `struct ary_loop_slots` belong to one loop. */
@@ -41,6 +45,8 @@ TAILQ_HEAD(ary_slot_queue, ary_slot);
 /* The slots of all loops. */
 struct ary_slots {
 	struct ary_budget used;
+	/* The slots are crowded if more than this many are in use. UINT64_MAX: never. */
+	_Atomic uint64_t crowded_above;
 	struct ary_mutex lock; /* guards `evictable` */
 	struct ary_slot_queue evictable;
 };
@@ -55,6 +61,19 @@ void ary_slots_init(struct ary_slots *slots, uint64_t max);
 
 /* Frees what SLOTS holds. No connection may have a slot. */
 void ary_slots_release(struct ary_slots *slots);
+
+/* Adapts to the maximum that `used` has now, and evicts idle connections while SLOTS are crowded.
+ * Threads: any. */
+void ary_slots_fit_memory(struct ary_slots *slots);
+
+static inline bool ary_slots_are_crowded(const struct ary_slots *slots)
+{
+	return slots->used.used > slots->crowded_above;
+}
+
+/* Returns how many connections fit into memory now, with surplus ones. UINT64_MAX: only the options
+ * limit them. Threads: any. */
+uint64_t ary_slots_accepted_max(const struct ary_slots *slots);
 
 /* Borrows ALL. */
 void ary_loop_slots_init(struct ary_loop_slots *slots, struct ary_slots *all);

@@ -54,6 +54,7 @@ struct ary_upstream_transfer {
 	struct ary_upstream_socket client;
 	bool has_client_left; /* in this turn; the client may only have half-closed */
 	bool has_started;
+	bool has_slot;			    /* `handle` counts in `loop->slots` */
 	struct ary_upstream_handle *handle; /* NULL: the transfer has not started, or has ended */
 	uint64_t ca_version;		    /* the loop's, when the transfer got `handle` */
 	struct ary_bytes chunk;		    /* request body bytes that libcurl has not read yet */
@@ -73,7 +74,8 @@ struct ary_upstream_transfer {
 enum { ARY_UPSTREAM_SPARE_MAX = 64 };
 
 struct ary_upstream_loop {
-	struct ary_upstream ops; /* must be first */
+	struct ary_upstream ops;  /* must be first */
+	struct ary_budget *slots; /* the server's connection slots; borrowed */
 	struct ary_poller poller;
 	struct ary_thread thread;
 	struct ary_spares spare_transfers; /* any thread may use these */
@@ -94,6 +96,7 @@ struct ary_upstream_loop {
 	struct ary_pool pool;
 	struct ary_upstream_handle *spare[ARY_UPSTREAM_SPARE_MAX];
 	size_t spare_count;
+	size_t idle_max; /* the most idle connections, and the most spare handles */
 	LIST_HEAD(ary_transfer_list, ary_upstream_transfer) transfers;
 	struct ary_upstream_transfer *touched; /* transfers with activity in this iteration */
 	uint64_t now_ms;

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/alloc.h"
+#include "net/buffers.h"
 #include "net/socket.h"
 
 struct ary_pool_socket {
@@ -12,6 +13,7 @@ struct ary_pool_socket {
 	/* False for a closed socket, and for one that is no connection, such as the resolver's. */
 	bool is_listed;
 	uint16_t port;
+	bool is_unbounded; /* a new connection, whose buffers have no bounds yet */
 	bool is_polled;
 	bool is_idle;	     /* `is_polled`, although libcurl does not wait for it */
 	unsigned wants;	     /* while `is_polled` */
@@ -63,6 +65,11 @@ void ary_pool_watch(struct ary_pool *pool, int fd, int what, bool has_replied)
 			stop_polling(pool, socket);
 		return;
 	}
+	/* libcurl reads once it is connected. Only then is the round-trip time known. */
+	if (socket->is_unbounded && (wants & ARY_WANT_READ) != 0) {
+		ary_buffers_bound_tcp(fd);
+		socket->is_unbounded = false;
+	}
 	socket->is_idle = false;
 	if (socket->is_polled && socket->wants == wants)
 		return;
@@ -104,6 +111,7 @@ static int add_socket(void *context, curl_socket_t fd, curlsocktype purpose)
 	/* libcurl 7.88 closes a socket that is still connecting without calling close_socket. */
 	forget_socket(pool, socket);
 	socket->is_listed = true;
+	socket->is_unbounded = true;
 	LIST_INSERT_HEAD(&pool->connecting, socket, link);
 	return CURL_SOCKOPT_OK;
 }

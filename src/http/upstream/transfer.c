@@ -9,8 +9,11 @@
 #include "api/proxy/proxy_headers.h"
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/memory/memory.h"
+#include "base/number.h"
 #include "http/upstream/client_private.h"
 #include "http/upstream/trust.h"
+#include "net/buffers.h"
 
 enum {
 	SHORT_BYTES_MAX = 64 * 1024,
@@ -20,7 +23,10 @@ enum {
 	 * freeing that much makes the C library return memory to the system, which costs more than
 	 * the request. */
 	BUFFER_BYTES = 32 * 1024,
+	UPLOAD_BUFFER_BYTES = 64 * 1024,
 	CONNECTIONS_MAX = 256,
+	/* The cap of connections allows one idle connection for each of so many bytes. */
+	CAP_BYTES_PER_IDLE = 512 * 1024,
 	CONNECT_MS = 5000,
 	/* Do not reuse a keep-alive connection that was idle for longer: the other shard may have
 	 * closed it. */
@@ -123,9 +129,12 @@ static size_t write_body(char *data, size_t size, size_t count, void *context)
 	struct ary_upstream_transfer *transfer = transfer_of(context);
 	struct ary_buf *body = &transfer->request.body;
 	struct ary_bytes bytes = {(const uint8_t *)data, size * count};
+	size_t held_max = transfer->is_short || !transfer->is_last
+				  ? HELD_BYTES_MAX
+				  : ary_buffers_fit(HELD_BYTES_MAX);
 
 	ary_upstream_transfer_touch(transfer);
-	transfer->is_paused = transfer->turn != ARY_TURN_UPSTREAM || body->size >= HELD_BYTES_MAX;
+	transfer->is_paused = transfer->turn != ARY_TURN_UPSTREAM || body->size >= held_max;
 	if (transfer->is_paused)
 		return CURL_WRITEFUNC_PAUSE;
 	return ary_buf_append(body, bytes) ? bytes.size : 0;
@@ -200,7 +209,9 @@ static void set_common_options(struct ary_upstream_handle *handle)
 	curl_easy_setopt(curl, CURLOPT_MAXAGE_CONN, (long)IDLE_SECONDS_MAX);
 	curl_easy_setopt(curl, CURLOPT_MAXLIFETIME_CONN, (long)CONNECTION_SECONDS_MAX);
 	curl_easy_setopt(curl, CURLOPT_DNS_CACHE_TIMEOUT, (long)DNS_CACHE_SECONDS);
-	curl_easy_setopt(curl, CURLOPT_BUFFERSIZE, (long)BUFFER_BYTES);
+	curl_easy_setopt(curl, CURLOPT_BUFFERSIZE, (long)ary_buffers_fit(BUFFER_BYTES));
+	curl_easy_setopt(curl, CURLOPT_UPLOAD_BUFFERSIZE,
+			 (long)ary_buffers_fit(UPLOAD_BUFFER_BYTES));
 	curl_easy_setopt(curl, CURLOPT_READFUNCTION, read_body);
 	curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, write_header);
 	curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, write_body);
@@ -321,6 +332,9 @@ bool ary_upstream_transfer_start(struct ary_upstream_transfer *transfer)
 	transfer->ca_version = loop->ca_version;
 	if (handle == NULL)
 		return false;
+	transfer->has_slot = ary_budget_max(loop->slots) < loop->slots->max;
+	if (transfer->has_slot)
+		ary_budget_charge(loop->slots, 1);
 	handle->transfer = transfer;
 	handle->reason[0] = '\0';
 	set_method(handle, request);
@@ -345,6 +359,7 @@ static void remove_handle(struct ary_upstream_transfer *transfer)
 	struct ary_upstream_handle *handle = transfer->handle;
 
 	curl_multi_remove_handle(loop->multi, handle->curl);
+	ary_budget_give(loop->slots, transfer->has_slot);
 	handle->transfer = NULL;
 	if (is_reusable(transfer) && loop->spare_count < ARY_UPSTREAM_SPARE_MAX)
 		loop->spare[loop->spare_count++] = handle;
@@ -401,9 +416,9 @@ bool ary_upstream_transfer_is_untrusted(const struct ary_upstream_transfer *tran
 	       ary_trust_is_needed((const char *)request->url.data);
 }
 
-static void free_spare(struct ary_upstream_loop *loop)
+static void free_spare(struct ary_upstream_loop *loop, size_t kept)
 {
-	while (loop->spare_count > 0)
+	while (loop->spare_count > kept)
 		destroy_handle(loop->spare[--loop->spare_count]);
 }
 
@@ -417,7 +432,7 @@ void ary_upstream_replace_ca(struct ary_upstream_loop *loop, struct ary_buf ca)
 		loop->trusted_version_min = loop->ca_version;
 	ary_buf_release(&loop->ca);
 	loop->ca = ca;
-	free_spare(loop);
+	free_spare(loop, 0);
 }
 
 /* ---- Driving libcurl ---- */
@@ -431,7 +446,19 @@ void ary_upstream_open_curl(struct ary_upstream_loop *loop)
 	curl_multi_setopt(loop->multi, CURLMOPT_SOCKETDATA, loop);
 	curl_multi_setopt(loop->multi, CURLMOPT_TIMERFUNCTION, set_timer);
 	curl_multi_setopt(loop->multi, CURLMOPT_TIMERDATA, loop);
-	curl_multi_setopt(loop->multi, CURLMOPT_MAXCONNECTS, (long)CONNECTIONS_MAX);
+}
+
+/* Limits the idle connections and the spare handles. */
+static void fit_memory(struct ary_upstream_loop *loop)
+{
+	size_t max = (size_t)ary_min_u64(CONNECTIONS_MAX,
+					 ary_memory_default_cap(ARY_MEMORY_CONNECTIONS) /
+						 CAP_BYTES_PER_IDLE);
+
+	if (max != loop->idle_max)
+		curl_multi_setopt(loop->multi, CURLMOPT_MAXCONNECTS, (long)max);
+	loop->idle_max = max;
+	free_spare(loop, max);
 }
 
 void ary_upstream_handle_event(struct ary_upstream_loop *loop, const struct ary_poller_event *event)
@@ -471,6 +498,7 @@ void ary_upstream_run_curl(struct ary_upstream_loop *loop)
 	CURLMsg *message;
 	int count;
 
+	fit_memory(loop);
 	for (int i = 0; i < RUNS_MAX && loop->curl_ms <= loop->now_ms; i++) {
 		loop->curl_ms = UINT64_MAX;
 		curl_multi_socket_action(loop->multi, CURL_SOCKET_TIMEOUT, 0, &count);
@@ -483,7 +511,7 @@ void ary_upstream_run_curl(struct ary_upstream_loop *loop)
 
 void ary_upstream_close_curl(struct ary_upstream_loop *loop)
 {
-	free_spare(loop);
+	free_spare(loop, 0);
 	curl_multi_cleanup(loop->multi);
 	ary_pool_release(&loop->pool);
 	curl_global_cleanup();

@@ -5,9 +5,11 @@
 
 #include "api/changes/feed_format.h"
 #include "base/diag.h"
+#include "base/memory/memory.h"
 #include "base/number.h"
 #include "env/env.h"
 #include "http/watch/watchers_private.h"
+#include "store/core/read_pool.h"
 #include "store/feed/store_id.h"
 #include "store/placement/placement.h"
 #include "store/timeline/timeline.h"
@@ -145,7 +147,7 @@ void ary_watcher_on_timer(struct ary_watchers *watchers, struct ary_watcher *wat
 	case ARY_WATCHER_SYNCED:
 		if (watcher->until_ms > 0)
 			give_up_waiting(watchers, watcher);
-		else
+		else if (!ary_watcher_shed(watchers, watcher))
 			heartbeat(watchers, watcher);
 		break;
 	case ARY_WATCHER_UNSYNCED:
@@ -344,9 +346,12 @@ static enum fill_result fill_chunk(struct ary_watchers *watchers, struct ary_wat
 }
 
 /* Bounds the memory of catch-up: only WARM_MAX feeds ("warm" ones) keep their read buffers between
- * chunks. Makes WATCHER's feed warm if there is room, and frees its buffers otherwise. */
+ * chunks. Makes WATCHER's feed warm if there is room, and frees its buffers otherwise. While memory
+ * is short, a warm feed only keeps its segments pinned, so that it skips no change. */
 static void cool_down(struct ary_watchers *watchers, struct ary_watcher *watcher)
 {
+	if (watchers->warm_count + !watcher->is_warm > ary_read_pool_feeds_max())
+		ary_feed_free_buffers(watcher->feed);
 	if (watcher->is_warm)
 		return;
 	if (watchers->warm_count == WARM_MAX) {
@@ -471,7 +476,8 @@ static void read_next(struct ary_watchers *watchers, struct ary_watcher *watcher
 
 static void trim_text(struct ary_watchers *watchers)
 {
-	if (watchers->text.capacity > RETAINED_BYTES_MAX)
+	if (watchers->text.capacity >
+	    ary_min_u64(RETAINED_BYTES_MAX, ary_memory_default_cap(ARY_MEMORY_WATCHERS) / 4))
 		ary_buf_release(&watchers->text);
 }
 

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "api/changes/feed.h"
 #include "api/rate/rate.h"
 #include "base/alloc.h"
 #include "base/check.h"
@@ -212,6 +213,7 @@ void ary_watcher_destroy(struct ary_watchers *watchers, struct ary_watcher *watc
 	ary_timer_clear(&watchers->timers, &watcher->timer);
 	ary_watcher_close_feed(watchers, watcher);
 	unref_chunk(watcher->chunk);
+	watchers->follow_count -= watcher->follows;
 	if (watcher->follows || watcher->until_ms > 0)
 		ary_live_unref(watchers);
 	ary_topics_unref(&watchers->topics, watcher->topic);
@@ -221,4 +223,14 @@ void ary_watcher_destroy(struct ary_watchers *watchers, struct ary_watcher *watc
 		watcher->on_end(watcher->end_context);
 	free(watcher);
 	ary_watchers_free_slot(watchers);
+}
+
+bool ary_watcher_shed(struct ary_watchers *watchers, struct ary_watcher *watcher)
+{
+	uint64_t max = ary_budget_max(watchers->options.slots) + ARY_CHANGES_RESERVE;
+
+	if (!watcher->follows || watchers->follow_count <= max)
+		return false;
+	ary_watcher_destroy(watchers, watcher, true);
+	return true;
 }

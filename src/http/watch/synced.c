@@ -13,6 +13,7 @@
 
 #include "api/changes/feed_format.h"
 #include "base/diag.h"
+#include "base/memory/memory.h"
 #include "base/number.h"
 #include "env/env.h"
 #include "http/watch/watchers_private.h"
@@ -172,6 +173,11 @@ void ary_live_admit(struct ary_watchers *watchers, struct ary_topic *topic)
 	drop_text(topic);
 }
 
+static uint64_t texts_bytes_max(void)
+{
+	return ary_min_u64(TEXTS_BYTES_MAX, ary_memory_default_cap(ARY_MEMORY_WATCHERS) / 4);
+}
+
 struct found {
 	struct ary_watchers *watchers;
 	const struct ary_feed_item *item;
@@ -198,7 +204,7 @@ static void add_change(void *context, struct ary_topic *topic)
 		return;
 	before = topic->text.size;
 	if ((item->record->large.count > 0 && !topic->kind.are_events) || before > TEXT_BYTES_MAX ||
-	    watchers->text_bytes + item->line.size > TEXTS_BYTES_MAX ||
+	    watchers->text_bytes + item->line.size > texts_bytes_max() ||
 	    !ary_changes_format_line(topic->kind.are_events,
 				     ary_topic_shows_author(topic, item->record->key), item->line,
 				     item->record, &topic->text))
@@ -214,6 +220,8 @@ static void add_change(void *context, struct ary_topic *topic)
 static void deliver(struct ary_watchers *watchers, struct ary_watcher *watcher,
 		    struct ary_watch_frame *frame, uint64_t from)
 {
+	if (ary_watcher_shed(watchers, watcher))
+		return;
 	watcher->is_last = watchers->is_draining;
 	switch (ary_watcher_send(watchers, watcher, frame)) {
 	case ARY_SENT_ALL:

@@ -85,7 +85,7 @@ struct ary_watcher {
 	/* The client has asked for all keys, so it may get a Reset despite `forbids_reset`. Cleared
 	 * at its first Mark. */
 	bool may_reset;
-	bool is_warm;	     /* `feed` keeps its read buffers between chunks */
+	bool is_warm;	     /* `feed` is not suspended between chunks */
 	bool is_last;	     /* the chunk made last contains the end of the reply */
 	bool is_half_closed; /* the client has shut down its sending side */
 };
@@ -114,6 +114,7 @@ struct ary_watchers {
 	struct ary_watcher_list unsynced;
 	struct ary_watcher_list others;
 	size_t warm_count;
+	size_t follow_count; /* watchers with `follows` */
 	size_t fetch_count;  /* cold reads in progress */
 	struct ary_buf text; /* buffer for the next chunk */
 	bool is_draining;
@@ -199,6 +200,10 @@ void ary_watcher_move(struct ary_watchers *watchers, struct ary_watcher *watcher
  * that the reply is incomplete. */
 void ary_watcher_destroy(struct ary_watchers *watchers, struct ary_watcher *watcher,
 			 bool is_broken);
+
+/* Destroys WATCHER if more watchers follow the feed than a shrunken memory cap allows. Returns
+ * whether it did. */
+ARY_MUST_CHECK bool ary_watcher_shed(struct ary_watchers *watchers, struct ary_watcher *watcher);
 
 /* ---- cold_read.c ---- */
 

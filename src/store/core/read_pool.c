@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "store/core/read_pool.h"
 
+#include "base/memory/memory.h"
 #include "base/number.h"
 #include "store/core/state.h"
 
@@ -33,8 +34,19 @@ uint64_t ary_read_pool_submitted(struct ary_read_pool *pool)
 	return submitted;
 }
 
+uint64_t ary_read_pool_feeds_max(void)
+{
+	/* What the buffers grow to for a value of 1 MiB. */
+	enum { FEED_BYTES = 4 * 1024 * 1024 };
+
+	return ary_memory_default_cap(ARY_MEMORY_WATCHERS) / FEED_BYTES;
+}
+
 static size_t slots_max(size_t class)
 {
+	if (class == ARY_READ_FEED)
+		return (size_t)ary_min_u64(ARY_READ_BULK_SLOTS,
+					   ary_max_u64(ary_read_pool_feeds_max(), 1));
 	return class == ARY_READ_RECORD ? ARY_READ_SLOTS : ARY_READ_BULK_SLOTS;
 }
 

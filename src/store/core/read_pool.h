@@ -66,6 +66,9 @@ enum {
 	ARY_READ_BULK_SLOTS = 8,
 };
 
+/* How many watchers' feeds may have read buffers at once, by the memory cap. May be 0. */
+uint64_t ary_read_pool_feeds_max(void);
+
 /* One cold read. The caller allocates it, and the pool borrows it until ary_read_job_finish. */
 struct ary_read_job {
 	void (*run)(void *context); /* called once, on a reader thread */

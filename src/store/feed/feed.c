@@ -140,6 +140,12 @@ void ary_feed_suspend(struct ary_feed *feed)
 	release_large(&feed->large);
 }
 
+void ary_feed_free_buffers(struct ary_feed *feed)
+{
+	ary_log_cursor_free_buffers(&feed->cursor);
+	release_large(&feed->large);
+}
+
 void ary_feed_close(struct ary_feed *feed)
 {
 	if (feed == NULL)
@@ -543,8 +549,7 @@ static enum ary_status next(struct ary_feed *feed, struct ary_feed_item *out, st
 	if (status != ARY_WOULD_BLOCK)
 		return fail_read(feed, status, err);
 	/* Free the buffers, because thousands of feeds may be waiting for a reader thread. */
-	ary_log_cursor_free_buffers(&feed->cursor);
-	release_large(&feed->large);
+	ary_feed_free_buffers(feed);
 	return status;
 }
 

@@ -107,4 +107,7 @@ void ary_feed_set_limit(struct ary_feed *feed, uint64_t seq);
  * be idle for long. */
 void ary_feed_suspend(struct ary_feed *feed);
 
+/* Frees the read buffers of FEED. Its segments stay pinned, and its items stay the same. */
+void ary_feed_free_buffers(struct ary_feed *feed);
+
 #endif

@@ -39,10 +39,10 @@ TEST(an_answer_is_found_by_its_seq)
 {
 	struct MHD_Response *first = make();
 	struct MHD_Response *second = make();
-	struct ary_reply_cache replies;
+	struct ary_reply_cache replies = {0};
 
 	freed = 0;
-	ary_reply_cache_init(&replies, SLOTS * ARY_REPLY_CACHE_ENTRY_BYTES_MAX);
+	ary_reply_cache_resize(&replies, SLOTS * ARY_REPLY_CACHE_ENTRY_BYTES_MAX);
 	assert_null(ary_reply_cache_find(&replies, 0, NOW_MS));
 	assert_null(ary_reply_cache_find(&replies, 3, NOW_MS));
 	keep(&replies, 3, first);
@@ -58,10 +58,10 @@ TEST(an_answer_is_found_by_its_seq)
 TEST(a_later_answer_takes_the_slot)
 {
 	struct MHD_Response *later = make();
-	struct ary_reply_cache replies;
+	struct ary_reply_cache replies = {0};
 
 	freed = 0;
-	ary_reply_cache_init(&replies, SLOTS * ARY_REPLY_CACHE_ENTRY_BYTES_MAX);
+	ary_reply_cache_resize(&replies, SLOTS * ARY_REPLY_CACHE_ENTRY_BYTES_MAX);
 	keep(&replies, 5, make());
 	keep(&replies, 5 + SLOTS, later);
 	assert_int_equal(freed, 1);
@@ -73,9 +73,9 @@ TEST(a_later_answer_takes_the_slot)
 TEST(a_value_is_admitted_on_its_second_read)
 {
 	struct MHD_Response *hot = make();
-	struct ary_reply_cache replies;
+	struct ary_reply_cache replies = {0};
 
-	ary_reply_cache_init(&replies, SLOTS * ARY_REPLY_CACHE_ENTRY_BYTES_MAX);
+	ary_reply_cache_resize(&replies, SLOTS * ARY_REPLY_CACHE_ENTRY_BYTES_MAX);
 	assert_false(ary_reply_cache_admit(&replies, 5));
 	assert_false(ary_reply_cache_admit(&replies, 6));
 	assert_true(ary_reply_cache_admit(&replies, 5));
@@ -90,11 +90,11 @@ TEST(a_value_is_admitted_on_its_second_read)
 /* Whatever is put in, no more than this many stay. */
 static unsigned answers_cached(uint64_t bytes_max)
 {
-	struct ary_reply_cache replies;
+	struct ary_reply_cache replies = {0};
 	unsigned cached;
 
 	freed = 0;
-	ary_reply_cache_init(&replies, bytes_max);
+	ary_reply_cache_resize(&replies, bytes_max);
 	for (uint64_t seq = 1; seq <= 100 && ary_reply_cache_fits(&replies, 1, 7); seq++)
 		keep(&replies, seq, make());
 	cached = ary_reply_cache_fits(&replies, 1, 7) ? 100 - freed : 0;
@@ -117,9 +117,9 @@ TEST(no_more_are_kept_than_fit)
 TEST(an_answer_is_found_while_its_date_is_right)
 {
 	struct ary_reply_cache_entry cached = {.seq = 1, .modified_ms = MODIFIED_MS};
-	struct ary_reply_cache replies;
+	struct ary_reply_cache replies = {0};
 
-	ary_reply_cache_init(&replies, ARY_REPLY_CACHE_ENTRY_BYTES_MAX);
+	ary_reply_cache_resize(&replies, ARY_REPLY_CACHE_ENTRY_BYTES_MAX);
 	keep(&replies, 1, make());
 	assert_null(ary_reply_cache_find(&replies, 1, MODIFIED_MS - 1));
 	assert_non_null(ary_reply_cache_find(&replies, 1, NOW_MS));
@@ -132,13 +132,28 @@ TEST(an_answer_is_found_while_its_date_is_right)
 
 TEST(long_answers_do_not_fit)
 {
-	struct ary_reply_cache replies;
+	struct ary_reply_cache replies = {0};
 
-	ary_reply_cache_init(&replies, ARY_REPLY_CACHE_ENTRY_BYTES_MAX);
+	ary_reply_cache_resize(&replies, ARY_REPLY_CACHE_ENTRY_BYTES_MAX);
 	assert_true(ary_reply_cache_fits(&replies, 1024, 7));
 	assert_false(ary_reply_cache_fits(&replies, ARY_REPLY_CACHE_ENTRY_BYTES_MAX, 7));
 	assert_false(ary_reply_cache_fits(&replies, UINT64_MAX, 7));
 	/* Each field costs, however short it is. */
 	assert_false(ary_reply_cache_fits(&replies, 1024, 40));
+	ary_reply_cache_release(&replies);
+}
+
+TEST(only_a_new_size_frees_the_replies)
+{
+	struct ary_reply_cache replies = {0};
+
+	freed = 0;
+	ary_reply_cache_resize(&replies, 2 * ARY_REPLY_CACHE_ENTRY_BYTES_MAX);
+	keep(&replies, 3, make());
+	ary_reply_cache_resize(&replies, 3 * ARY_REPLY_CACHE_ENTRY_BYTES_MAX);
+	assert_int_equal(freed, 0);
+	ary_reply_cache_resize(&replies, ARY_REPLY_CACHE_ENTRY_BYTES_MAX);
+	assert_int_equal(freed, 1);
+	assert_null(ary_reply_cache_find(&replies, 3, NOW_MS));
 	ary_reply_cache_release(&replies);
 }

@@ -9,6 +9,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/memory/memory.h"
+#include "env/env.h"
 #include "env/thread.h"
 #include "lib/http/certificates.h"
 #include "lib/http/wire.h"
@@ -97,7 +99,7 @@ static int set_up(void **state)
 		.take = take,
 		.context = &fixture,
 		.plain_reply = ary_bytes_of(plain_reply),
-		.handshakes_max = HANDSHAKES_MAX,
+		.handshakes_max = ary_memory_limit() > 0 ? 1000 : HANDSHAKES_MAX,
 		.connections_max = CONNECTIONS_MAX,
 		.handshake_timeout_ms = TIMEOUT_MS,
 		.reply_timeout_ms = TIMEOUT_MS,
@@ -549,4 +551,30 @@ TEST(stop_waits_for_what_was_sent)
 	expect_from_server(&client, "last");
 	assert_int_equal(receive(&client, &byte, 1), 0);
 	close_client(&client);
+}
+
+TEST(while_memory_is_short_a_client_waits_until_a_handshake_has_stalled)
+{
+	enum { AT_ONCE = 24, STALL_MS = 3000 };
+	struct client client;
+	int fds[AT_ONCE];
+
+	(void)tear_down(state);
+	ary_memory_set_limit(64 << 20, 0);
+	(void)ary_memory_set_index_bytes(33 << 20);
+	(void)set_up(state);
+	uint64_t begin_ms = ary_monotonic_ms(ary_env_posix());
+	for (int i = 0; i < AT_ONCE; i++)
+		fds[i] = wire_open(((struct fixture *)*state)->port);
+	open_client(*state, &client);
+	assert_true(ary_monotonic_ms(ary_env_posix()) >= begin_ms + STALL_MS);
+	assert_true(wire_is_closed_within(fds[0], TIMEOUT_MS / 2));
+	assert_false(ary_net_is_readable(fds[1]));
+	int fd = next_taken(*state);
+	expect_open(&client, fd);
+	ary_net_close(fd);
+	close_client(&client);
+	for (int i = 0; i < AT_ONCE; i++)
+		wire_close(fds[i]);
+	ary_memory_set_limit(0, 0);
 }

@@ -3,6 +3,7 @@
  * keeps those in use, and has a bounded size whatever is added. */
 /* Tier: asan */
 #include "api/auth/user_cache.h"
+#include "base/memory/memory.h"
 #include "lib/test.h"
 
 static void key_of(size_t number, uint8_t out[ARY_SHA256_BYTES])
@@ -92,5 +93,30 @@ TEST(large_grants_stay_within_the_memory)
 	ary_grant_unref(add(cache, 300, ARY_USER_CACHE_BYTES / 64));
 	assert_null(find(cache, 300));
 	assert_int_equal(count_found(cache, 300), 99);
+	ary_user_cache_destroy(cache);
+}
+
+TEST(the_cache_shrinks_and_grows_with_its_cap)
+{
+	enum { USERS = 1000, BYTES = 2048 };
+	struct ary_user_cache *cache = ary_user_cache_create();
+
+	for (int round = 0; round < 2; round++) {
+		for (size_t i = 0; i < USERS; i++)
+			ary_grant_unref(add(cache, i, BYTES));
+		assert_int_equal(count_found(cache, USERS), USERS);
+		ary_memory_set_limit(64 << 20, 0);
+		(void)ary_memory_set_index_bytes(33 << 20);
+		size_t cap = (size_t)ary_memory_cap(ARY_MEMORY_JWTS);
+		ary_user_cache_fit_memory(cache);
+		assert_true(count_found(cache, USERS) < cap / BYTES);
+		for (size_t i = 0; i < USERS; i++)
+			ary_grant_unref(add(cache, i, BYTES));
+		ary_grant_unref(add(cache, USERS, cap));
+		assert_null(find(cache, USERS));
+		assert_in_range(count_found(cache, USERS), cap / BYTES / 4, cap / BYTES);
+		ary_memory_set_limit(0, 0);
+		ary_user_cache_fit_memory(cache);
+	}
 	ary_user_cache_destroy(cache);
 }

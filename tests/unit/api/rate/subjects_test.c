@@ -6,6 +6,7 @@
 
 #include <stdio.h>
 
+#include "base/memory/memory.h"
 #include "lib/sim/fault_env.h"
 #include "lib/test.h"
 
@@ -46,12 +47,12 @@ static uint64_t send_writes(const char *name, uint64_t count, uint64_t per_secon
 	return wait_ms;
 }
 
-static void send_crowd(unsigned count)
+static void send_crowd(unsigned first, unsigned count)
 {
 	for (unsigned i = 0; i < count; i++) {
 		char name[16];
 
-		(void)snprintf(name, sizeof(name), "%u", i);
+		(void)snprintf(name, sizeof(name), "%u", first + i);
 		assert_int_equal(send_writes(name, ARY_SUBJECTS_BURST, 20), 0);
 	}
 }
@@ -61,7 +62,7 @@ TEST(crowd_is_bounded_and_displaces_no_higher_level_and_no_open_request)
 	struct ary_subject *open = ary_subjects_enter(subjects, ary_bytes_of("open"), true);
 
 	assert_int_equal(send_writes("debtor", 299, 20), 0);
-	send_crowd(2 * IDLE_MAX);
+	send_crowd(0, 2 * IDLE_MAX);
 	assert_in_range(ary_subjects_count(subjects), IDLE_MAX / 2, IDLE_MAX + 1);
 	assert_int_equal(send_writes("debtor", 1, 20), 10000);
 	assert_ptr_equal(ary_subjects_enter(subjects, ary_bytes_of("open"), true), open);
@@ -98,6 +99,23 @@ TEST(table_works_without_random_bytes)
 	fault_env_fail(faults, (struct fault){.kind = FAULT_RANDOM, .nth = 1});
 	subjects = ary_subjects_create(fault_env_env(faults));
 	assert_int_equal(fault_env_fired(faults), 1);
-	send_crowd(1000);
+	send_crowd(0, 1000);
 	assert_int_equal(ary_subjects_count(subjects), 1000);
+}
+
+TEST(table_shrinks_and_grows_with_its_cap_and_keeps_the_higher_levels)
+{
+	assert_int_equal(send_writes("debtor", 299, 20), 0);
+	send_crowd(0, 5000);
+	ary_memory_set_limit(64 << 20, 0);
+	(void)ary_memory_set_index_bytes(33 << 20);
+	ary_subjects_fit_memory(subjects);
+	assert_in_range(ary_subjects_count(subjects), 512, 1024);
+	send_crowd(5000, 5000);
+	assert_in_range(ary_subjects_count(subjects), 512, 1024);
+	assert_int_equal(send_writes("debtor", 1, 20), 10000);
+	ary_memory_set_limit(0, 0);
+	ary_subjects_fit_memory(subjects);
+	send_crowd(10000, 5000);
+	assert_true(ary_subjects_count(subjects) > 4900);
 }

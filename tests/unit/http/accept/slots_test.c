@@ -7,6 +7,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "base/memory/memory.h"
 #include "lib/test.h"
 
 enum { SLOTS = 3, CONNECTIONS = 6, LOOPS = 2 };
@@ -112,5 +113,31 @@ TEST(free_slot_evicts_nobody)
 	ary_slot_release(&loops[0], &slots[2]);
 	assert_true(is_served(3));
 	assert_false(is_closed(0));
+	end();
+}
+
+TEST(a_shrunken_cap_evicts_idle_connections_and_leaves_room_for_probes)
+{
+	begin();
+	advance(0, 6000);
+	assert_true(is_served(0));
+	ary_slots_fit_memory(&all);
+	assert_false(ary_slots_are_crowded(&all) || is_closed(1));
+	assert_int_equal(ary_slots_accepted_max(&all), UINT64_MAX);
+	ary_memory_set_limit(64 << 20, 0);
+	(void)ary_memory_set_index_bytes(33 << 20);
+	all.used.max = 100;
+	ary_budget_follow(&all.used, ARY_MEMORY_CONNECTIONS,
+			  (unsigned)ary_memory_cap(ARY_MEMORY_CONNECTIONS) / 8);
+	ary_budget_charge(&all.used, 7 - SLOTS);
+	ary_slots_fit_memory(&all);
+	assert_true(is_closed(1));
+	assert_false(ary_slots_are_crowded(&all) || is_closed(0) || is_closed(2));
+	assert_int_equal(ary_slots_accepted_max(&all), 8 + 2);
+	ary_budget_charge(&all.used, 14);
+	assert_true(ary_slots_are_crowded(&all));
+	assert_int_equal(ary_slots_accepted_max(&all), 20 + 2);
+	ary_budget_give(&all.used, 21 - SLOTS);
+	ary_memory_set_limit(0, 0);
 	end();
 }

@@ -18,6 +18,7 @@
 
 #include "api/proxy/identity.h"
 #include "base/alloc.h"
+#include "base/memory/memory.h"
 #include "env/env.h"
 #include "env/thread.h"
 #include "lib/http/stub.h"
@@ -27,6 +28,7 @@ enum { TIMEOUT_MS = 20000, LONG_BYTES = 3000000 };
 
 /* What the test says about the other store, and what that has got. */
 struct scene {
+	struct ary_budget slots;
 	struct ary_upstream *upstream;
 	struct stub *stub;
 	struct ary_mutex lock;
@@ -59,12 +61,15 @@ static void begin(struct scene *scene)
 	ary_mutex_init(&scene->lock);
 	ary_cond_init(&scene->woken);
 	scene->stub = stub_start(answer, scene);
-	assert_int_equal(ary_upstream_start(&scene->upstream, NULL), ARY_OK);
+	ary_budget_init(&scene->slots, 1000);
+	ary_budget_follow(&scene->slots, ARY_MEMORY_CONNECTIONS, 65536);
+	assert_int_equal(ary_upstream_start(&scene->slots, &scene->upstream, NULL), ARY_OK);
 }
 
 static void end(struct scene *scene)
 {
 	ary_upstream_stop(scene->upstream);
+	assert_int_equal(ary_budget_used(&scene->slots), 0);
 	stub_end(scene->stub);
 	ary_cond_release(&scene->woken);
 	ary_mutex_release(&scene->lock);
@@ -359,7 +364,7 @@ TEST(bodies_go_in_chunks)
 	end(&scene);
 }
 
-TEST(long_replies_come_in_parts)
+TEST(long_replies_come_in_parts_and_take_a_slot_while_memory_is_short)
 {
 	struct scene scene;
 	struct ary_upstream_request *outgoing;
@@ -369,16 +374,19 @@ TEST(long_replies_come_in_parts)
 	snprintf(scene.reply.text, sizeof(scene.reply.text),
 		 "HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n", LONG_BYTES);
 	scene.reply.filler_bytes = LONG_BYTES;
+	ary_memory_set_limit(64 << 20, 0);
 	outgoing = compose(&scene, ARY_GET);
 	do {
 		outgoing->body.size = 0;
 		carry(&scene, outgoing);
 		assert_int_equal(outgoing->status, 200);
-		assert_true(outgoing->body.size < LONG_BYTES / 2);
+		assert_true(outgoing->body.size <= 64 * 1024);
+		assert_true(size > 0 || ary_budget_used(&scene.slots) == 1);
 		size += outgoing->body.size;
 	} while (!outgoing->is_done);
 	assert_int_equal(outgoing->error.status, ARY_OK);
 	assert_int_equal(size, LONG_BYTES);
+	ary_memory_set_limit(0, 0);
 	scene.upstream->destroy(outgoing);
 	end(&scene);
 }

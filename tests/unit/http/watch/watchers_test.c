@@ -13,8 +13,10 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "api/changes/feed.h"
 #include "base/alloc.h"
 #include "base/diag.h"
+#include "base/memory/memory.h"
 #include "env/env.h"
 #include "env/thread.h"
 #include "http/watch/watchers.h"
@@ -307,7 +309,7 @@ static void stop(struct fixture *fixture)
 	store_test_end(&fixture->store);
 }
 
-TEST(state_at_each_mark_is_exact)
+static void run_at_random(void)
 {
 	struct fixture *fixture = ary_alloc(sizeof(*fixture));
 
@@ -508,6 +510,50 @@ TEST(request_does_not_wait_without_memory)
 	ary_alloc_fail_at(0, false);
 	assert_true(call->long_poll.until_ms <= ary_monotonic_ms(ary_env_posix()));
 	free(call);
+	stop(fixture);
+	free(fixture);
+}
+
+TEST(state_at_each_mark_is_exact)
+{
+	run_at_random();
+}
+
+TEST(state_is_exact_while_memory_is_short)
+{
+	ary_memory_set_limit(64 << 20, 0);
+	(void)ary_memory_set_index_bytes(33 << 20);
+	run_at_random();
+	ary_memory_set_limit(0, 0);
+}
+
+TEST(watchers_beyond_a_shrunken_cap_are_cut_off)
+{
+	struct fixture *fixture = ary_alloc(sizeof(*fixture));
+	int served = 0;
+
+	start(fixture);
+	ary_budget_follow(&fixture->slots, ARY_MEMORY_WATCHERS, 1 << 20);
+	write_some(fixture);
+	for (int i = 0; i < CLIENTS; i++) {
+		fixture->clients[i].prefix = "";
+		enter(fixture, &fixture->clients[i]);
+	}
+	catch_up(fixture);
+	ary_memory_set_limit(64 << 20, 0);
+	(void)ary_memory_set_index_bytes(33 << 20);
+	write_some(fixture);
+	for (int i = 0; i < CLIENTS; i++) {
+		struct client *client = &fixture->clients[i];
+
+		while (client->mark < fixture->writes[1].seq && take(fixture, client, LINE_BYTES))
+			ary_thread_sleep(1);
+		served += client->mark == fixture->writes[1].seq;
+	}
+	assert_int_equal(served, ary_budget_max(&fixture->slots) + ARY_CHANGES_RESERVE);
+	ary_memory_set_limit(0, 0);
+	for (int i = 0; i < CLIENTS; i++)
+		leave(&fixture->clients[i]);
 	stop(fixture);
 	free(fixture);
 }

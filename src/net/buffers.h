@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: MIT */
+/* Bounds the kernel's socket buffers while memory is short. A cgroup is charged for the buffers of
+ * socket pairs, and with cgroup v2 also for those of TCP. Left alone, the kernel gives a stalled
+ * client several MiB. While memory is ample, these functions change nothing.
+ *
+ * Threads: any.
+ * Limits: a socket keeps its bounds when the cap changes. Bytes that are sent but unacknowledged
+ * have no bound, so that a download fills a distant link. */
+#ifndef ARY_NET_BUFFERS_H
+#define ARY_NET_BUFFERS_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+/* Returns the size for one buffer of one connection: WANTED_BYTES, or less while memory is short.
+ * It is never lowered below 16 KiB, which is one TLS record. */
+size_t ary_buffers_fit(size_t wanted_bytes);
+
+/* Returns the receive buffer for a link with a round trip of RTT_US. It is a bandwidth-delay
+ * product, so only distant clients get a large buffer. 0: the kernel tunes the buffer. */
+size_t ary_buffers_receive_bytes(uint32_t rtt_us);
+
+/* Bounds the unsent and the unread bytes of FD, a connected TCP socket. */
+void ary_buffers_bound_tcp(int fd);
+
+/* Bounds both directions of the socket pair ENDS. */
+void ary_buffers_bound_pair(const int ends[2]);
+
+#endif
