@@ -81,7 +81,12 @@ void ary_pages_retain_freed(uint64_t bytes_max)
 	(void)mallopt(M_MMAP_THRESHOLD, each / 2);
 	(void)mallopt(M_TRIM_THRESHOLD, each);
 	if (bytes_max < UINT64_MAX)
-		(void)malloc_trim(0);
+		ary_pages_trim();
+}
+
+void ary_pages_trim(void)
+{
+	(void)malloc_trim(0);
 }
 /* NOLINTEND(concurrency-mt-unsafe) */
 #else
@@ -93,5 +98,9 @@ void ary_pages_set_arenas(unsigned count)
 void ary_pages_retain_freed(uint64_t bytes_max)
 {
 	(void)bytes_max;
+}
+
+void ary_pages_trim(void)
+{
 }
 #endif

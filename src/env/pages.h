@@ -37,4 +37,7 @@ void ary_pages_set_arenas(unsigned count);
  * every 4 KiB. With a BYTES_MAX below UINT64_MAX, also returns the memory that is free now. */
 void ary_pages_retain_freed(uint64_t bytes_max);
 
+/* Gives the memory that is free in malloc back to the system. */
+void ary_pages_trim(void);
+
 #endif

@@ -1,10 +1,17 @@
 /* SPDX-License-Identifier: MIT */
 /* Bulk load of an index. Puts update only the hash table, and collect the new keys. At the end, the
- * keys are sorted, and the B+-tree is built bottom-up from them. */
+ * keys are sorted, and the B+-tree is built bottom-up from them.
+ *
+ * That sort takes 16 bytes a key. Near the memory limit, an incremental quicksort of the bare
+ * handles replaces it. The handles take 4 bytes a key, and are freed as their keys enter the tree,
+ * which takes more than 7. So the load needs hardly more memory than the finished index. */
 #include <stdlib.h>
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/memory/memory.h"
+#include "base/number.h"
+#include "env/pages.h"
 #include "index/btree_private.h"
 #include "index/index_private.h"
 
@@ -15,6 +22,11 @@ enum {
 	 * more. */
 	LEAF_KEYS = ARY_RUN_KEYS_MAX - ARY_RUN_KEYS_MAX / 8,
 	INNER_CHILDREN = LEAF_KEYS + 1,
+	/* What the shortest key takes in entry, table and tree, rounded down. */
+	KEY_BYTES_MIN = 44,
+	/* The quicksort leaves slices of this many keys to the radix sort. */
+	SLICE_KEYS = 1 << 14,
+	PREFETCH_KEYS = 16,
 };
 
 static bool grow(struct ary_bulk_keys *gather)
@@ -161,7 +173,41 @@ void ary_index_bulk_begin(struct ary_index *index, uint64_t keys_expected)
 	ARY_CHECK(index->tree.root == 0 && index->reserved_keys == 0 && !index->bulk);
 	index->bulk = true;
 	index->gather = (struct ary_bulk_keys){.whole = true};
-	ary_index_expect_keys(index, keys_expected);
+	uint64_t keys_max = ary_budgets_keys_bytes(ary_memory_limit()) / KEY_BYTES_MIN;
+
+	ary_index_expect_keys(index, ary_min_u64(keys_expected, keys_max));
+}
+
+uint64_t ary_index_bulk_bytes(struct ary_index *index)
+{
+	return ary_index_memory_bytes(index) + ary_expiry_queue_memory_bytes(&index->expiry_queue) +
+	       build_units(&index->tree, ary_index_count(index)) * ARY_ARENA_UNIT_BYTES;
+}
+
+bool ary_index_is_near_limit(struct ary_index *index)
+{
+	return ary_index_bulk_bytes(index) + ary_index_count(index) * sizeof(struct ary_sort_item) >
+	       ary_budgets_keys_bytes(ary_memory_limit());
+}
+
+/* Frees the collected keys, and shrinks the stripes with more than SLOTS_PER_KEY slots a key. */
+static void free_spare(struct ary_index *index, uint32_t slots_per_key)
+{
+	uint64_t stripe_bytes = index->stripe_bytes;
+	bool has_collected = index->gather.whole;
+
+	ary_bulk_keys_drop(&index->gather);
+	ary_index_shrink_stripes(index, slots_per_key, UINT64_MAX);
+	/* The arena maps its own pages, so it cannot reuse the memory that malloc keeps. */
+	if (has_collected || index->stripe_bytes < stripe_bytes)
+		ary_pages_trim();
+}
+
+void ary_index_bulk_fit(struct ary_index *index)
+{
+	ARY_CHECK(index->bulk);
+	if (ary_index_is_near_limit(index))
+		free_spare(index, 2);
 }
 
 /* An iterator over all slots of the hash table. */
@@ -218,29 +264,102 @@ static bool build_tree(struct ary_index *index)
 	return true;
 }
 
+/* ---- Near the memory limit ---- */
+
+/* The keys that are not in the tree yet. The lowest ones move to the end of `handles`. */
+struct unsorted {
+	struct ary_index *index;
+	uint32_t *handles;
+	size_t count;
+	struct ary_sort_item *slice; /* room for SLICE_KEYS */
+};
+
+/* Moves the keys above a pivot to the front of the COUNT HANDLES. Returns their number, which is
+ * neither 0 nor COUNT. The order of HANDLES comes from a keyed hash, so the pivot is random. */
+static size_t partition(const struct ary_arena *arena, uint32_t *handles, size_t count)
+{
+	struct ary_bytes one = ary_blob_key(arena, handles[count / 2]);
+	struct ary_bytes other = ary_blob_key(arena, handles[count / 2 + 1]);
+	struct ary_bytes pivot = ary_bytes_compare(one, other) < 0 ? one : other;
+	size_t above = 0;
+
+	for (size_t i = 0; i < count; i++) {
+		uint32_t handle = handles[i];
+
+		if (i + PREFETCH_KEYS < count)
+			__builtin_prefetch(ary_blob_at(arena, handles[i + PREFETCH_KEYS])->key);
+		handles[i] = handles[above];
+		handles[above] = handle;
+		above += ary_bytes_compare(ary_blob_key(arena, handle), pivot) > 0;
+	}
+	return above;
+}
+
+/* As insert_from, for at most SLICE_KEYS keys. */
+static bool insert_slice(struct unsorted *keys, size_t first)
+{
+	struct ary_index *index = keys->index;
+	size_t count = keys->count - first;
+
+	for (size_t i = 0; i < count; i++)
+		keys->slice[i].handle = keys->handles[first + i];
+	uint32_t *rest = ary_try_realloc(keys->handles, first * sizeof(*rest));
+
+	keys->handles = rest != NULL ? rest : keys->handles;
+	keys->count = first;
+	ary_sort_fill_all(&index->arena, keys->slice, count);
+	ary_sort_items(&index->arena, keys->slice, count);
+	for (size_t i = 0; i < count; i++) {
+		if (!ary_arena_ensure(&index->arena, ary_tree_insert_units(&index->tree, 1)))
+			return false;
+		ary_tree_insert(&index->tree, keys->slice[i].handle);
+	}
+	return true;
+}
+
+/* Moves the KEYS from position FIRST on, which are the lowest, into the tree. Ascending insertions
+ * leave the leaves nearly full. The recursion has a logarithmic depth. False: no memory. */
+/* NOLINTNEXTLINE(misc-no-recursion): no deeper than that */
+static bool insert_from(struct unsorted *keys, size_t first)
+{
+	while (keys->count - first > SLICE_KEYS) {
+		size_t above =
+			partition(&keys->index->arena, keys->handles + first, keys->count - first);
+
+		if (!insert_from(keys, first + above))
+			return false;
+	}
+	return insert_slice(keys, first);
+}
+
 static bool insert_all(struct ary_index *index)
 {
 	struct slot_cursor cursor = {0};
-	uint32_t handle;
+	struct unsorted keys = {.index = index, .count = ary_index_count(index)};
 
-	while ((handle = next_handle(index, &cursor)) != 0) {
-		uint64_t units = ary_tree_insert_units(&index->tree, 1);
+	free_spare(index, 1);
+	keys.slice = ary_try_alloc(SLICE_KEYS * sizeof(*keys.slice));
+	keys.handles = ary_try_alloc(keys.count * sizeof(*keys.handles));
+	bool is_done = false;
 
-		if (!ary_arena_ensure(&index->arena, units))
-			return false;
-		ary_tree_insert(&index->tree, handle);
+	if (keys.slice != NULL && keys.handles != NULL) {
+		for (size_t i = 0; i < keys.count; i++)
+			keys.handles[i] = next_handle(index, &cursor);
+		is_done = insert_from(&keys, 0);
 	}
-	return true;
+	free(keys.handles);
+	free(keys.slice);
+	return is_done;
 }
 
 enum ary_status ary_index_bulk_end(struct ary_index *index)
 {
 	ARY_CHECK(index->bulk);
-	bool built = build_tree(index);
+	bool built = !ary_index_is_near_limit(index) && build_tree(index);
 
-	ary_bulk_keys_drop(&index->gather);
 	if (!built && !insert_all(index))
 		return ARY_NO_MEMORY;
+	ary_bulk_keys_drop(&index->gather);
 	ary_arena_trim(&index->arena);
 	ary_index_shrink_stripes(index, 2, UINT64_MAX);
 	index->bulk = false;

@@ -78,10 +78,18 @@ ARY_MUST_CHECK enum ary_status ary_index_reserve_timer(struct ary_index *index);
  * use it. Reservations, range scans and range counts are not allowed meanwhile.
  *
  * KEYS_EXPECTED (0: unknown) presizes the table; unused room is freed at the end. Sorting the keys
- * needs 16 more bytes a key. Without that memory, they are inserted one by one, which is slower.
+ * needs 16 more bytes a key. Near the memory limit, a slower sort needs none.
  * After NO_MEMORY, INDEX can only be destroyed. */
 void ary_index_bulk_begin(struct ary_index *index, uint64_t keys_expected);
 ARY_MUST_CHECK enum ary_status ary_index_bulk_end(struct ary_index *index);
+
+/* Near the memory limit, frees the memory that only makes the bulk load faster. The writer calls
+ * this after each series of changes, before ary_index_reclaim. */
+void ary_index_bulk_fit(struct ary_index *index);
+
+/* The memory that INDEX and its expiry queue would hold if the bulk load ended now.
+ * Threads: any. */
+uint64_t ary_index_bulk_bytes(struct ary_index *index);
 
 /* Whether KEY exists. If so, copies its entry to *OUT. */
 bool ary_index_get(struct ary_index *index, struct ary_bytes key, struct ary_entry *out);

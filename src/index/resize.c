@@ -63,7 +63,8 @@ bool ary_index_ensure_slot(struct ary_index *index, struct ary_stripe *stripe)
 
 	if (wanted * 5 <= capacity * 4)
 		return true;
-	capacity += capacity / 2;
+	/* All stripes grow at about the same time. Near the limit, there is no room for a half. */
+	capacity += capacity / (ary_index_is_near_limit(index) ? 8 : 2);
 	if (capacity < CAPACITY_MIN)
 		capacity = CAPACITY_MIN;
 	if (capacity * 4 < wanted * 5)
@@ -89,12 +90,14 @@ void ary_index_expect_keys(struct ary_index *index, uint64_t keys)
 
 void ary_index_shrink_stripes(struct ary_index *index, uint32_t slots_per_key, uint64_t keys_max)
 {
+	/* Near the limit, a stripe gets hardly more than the 125 slots that 100 keys need. */
+	uint64_t percent = ary_index_is_near_limit(index) ? 127 : 150;
 	uint64_t keys = 0;
 
 	for (unsigned i = 0; i < ARY_INDEX_STRIPES && keys < keys_max; i++) {
 		struct ary_stripe *stripe =
 			&index->stripes[index->shrink_next++ % ARY_INDEX_STRIPES];
-		uint32_t needed = stripe->count + stripe->count / 2 + SPARE_SLOTS;
+		uint32_t needed = (uint32_t)(stripe->count * percent / 100) + SPARE_SLOTS;
 
 		if (needed < CAPACITY_MIN)
 			needed = CAPACITY_MIN;

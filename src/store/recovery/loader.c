@@ -4,6 +4,8 @@
 #include <stdlib.h>
 
 #include "base/alloc.h"
+#include "base/memory/memory.h"
+#include "base/number.h"
 #include "store/core/apply.h"
 
 /* The replaying thread fills chunks with changes, and the loader thread applies them to the index.
@@ -12,8 +14,8 @@
 enum { CHANGES_MAX = 1024, CHUNKS = 16, WAKE_CHUNKS = CHUNKS / 4 };
 
 /* A chunk of queued index changes is full at CHANGES_MAX changes, or once its keys have this many
- * bytes. So all chunks together take a few MiB. */
-enum { KEY_BYTES = 256 * 1024 };
+ * bytes. So all chunks together take a few MiB, and at most 1/256 of the memory limit. */
+enum { KEY_BYTES = 256 * 1024, LIMIT_DIVISOR = 256 * CHUNKS };
 
 /* One queued change of the index. The struct is kept smaller than an index entry, because another
  * thread applies it, so it must move between CPU caches. */
@@ -80,6 +82,7 @@ static enum ary_status apply(struct ary_store *store, struct ary_load_chunk *chu
 		ary_apply_remove_key(store, key_of(chunk, &chunk->changes[i]));
 		done = 1;
 	}
+	ary_index_bulk_fit(store->index);
 	ary_index_reclaim(store->index);
 	chunk->count = 0;
 	chunk->keys.size = 0;
@@ -111,7 +114,9 @@ static void run(void *context)
 
 void ary_loader_start(struct ary_loader *loader, struct ary_store *store, bool threaded)
 {
-	*loader = (struct ary_loader){.store = store};
+	*loader = (struct ary_loader){.store = store, .key_bytes = KEY_BYTES};
+	if (ary_memory_limit() > 0)
+		loader->key_bytes = ary_min_u64(KEY_BYTES, ary_memory_limit() / LIMIT_DIVISOR);
 	if (!threaded)
 		return;
 	loader->chunks = ary_alloc(CHUNKS * sizeof(*loader->chunks));
@@ -178,7 +183,7 @@ enum ary_status ary_loader_add(struct ary_loader *loader, struct ary_bytes key,
 	if (!ary_buf_append(&chunk->keys, key))
 		return ARY_NO_MEMORY;
 	chunk->count++;
-	if (chunk->count < CHANGES_MAX && chunk->keys.size < KEY_BYTES)
+	if (chunk->count < CHANGES_MAX && chunk->keys.size < loader->key_bytes)
 		return ARY_OK;
 	return submit_chunk(loader, chunk);
 }

@@ -6,7 +6,7 @@
  * Threads: the thread that opens the store calls the functions. Between ary_loader_start and
  * ary_loader_drain, only the loader may use the index and the counters of stale bytes, and the
  * segment table must not change.
- * Limits: 16 chunks. A chunk has up to 1024 changes, or fewer if their keys reach 256 KiB. */
+ * Limits: 16 chunks. A chunk has up to 1024 changes, or fewer if their keys are long. */
 #ifndef ARY_STORE_RECOVERY_LOADER_H
 #define ARY_STORE_RECOVERY_LOADER_H
 
@@ -17,6 +17,7 @@ struct ary_load_chunk;
 struct ary_loader {
 	struct ary_store *store;
 	bool threaded;
+	uint64_t key_bytes;	       /* a chunk is full once its keys have this many bytes */
 	struct ary_load_chunk *chunks; /* a ring buffer; may be NULL until the first change */
 	/* how many chunks have been filled so far; also the number of the chunk being filled */
 	uint64_t filled;

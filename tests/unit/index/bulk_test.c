@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: an index that was loaded in bulk always answers like one that was filled key by key.
  * If memory runs out at its end, that is handled or reported. Space for too many keys is given
- * back. */
+ * back. Near the memory limit, the index gets no larger than one that was filled key by key. */
 /* Tier: tsan_soak */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/memory/memory.h"
 #include "index/index.h"
 #include "index_support.h"
 #include "lib/settings.h"
@@ -294,6 +295,31 @@ TEST(very_many_keys_are_ordered)
 		compare(&pair);
 		pair_destroy(&pair);
 	}
+}
+
+TEST(near_the_limit_a_loaded_index_is_ordered_and_no_larger)
+{
+	static char bytes[MANY][MANY_BYTES];
+	static struct ary_bytes keys[MANY];
+	struct pair pair = pair_create(1, keys, MANY);
+
+	ary_memory_set_limit(12 << 20, 0);
+	ary_index_bulk_begin(pair.bulk, 16 << 20);
+	assert_true(ary_index_memory_bytes(pair.bulk) < 2 << 20);
+	for (unsigned i = 0; i < MANY; i++) {
+		size_t size = write_many_key(i % 5, i, bytes[i]);
+
+		keys[i] = (struct ary_bytes){(const uint8_t *)bytes[i], size};
+		put(&pair, keys[i]);
+		if (i % 1024 == 0)
+			ary_index_bulk_fit(pair.bulk);
+	}
+	end(&pair);
+	assert_true(ary_index_memory_bytes(pair.bulk) <= ary_index_memory_bytes(pair.plain));
+	change(&pair, UNIVERSE, 8);
+	compare(&pair);
+	pair_destroy(&pair);
+	ary_memory_set_limit(0, 0);
 }
 
 /* Fills a new pair, and ends the bulk with the N-th allocation failing. */
