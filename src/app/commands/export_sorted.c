@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 /* Sorted export. A server sends its keys in the order of their last writes. So the lines are
- * spooled to a temporary file, and only the keys and the locations of their lines are sorted in
- * memory. */
+ * spooled to a temporary file, and only the keys and the locations of their lines are sorted. */
 #include "app/commands/export.h"
 
-#include <stdlib.h>
+#include <string.h>
 
 #include "app/client/change_stream.h"
+#include "app/client/external_sort.h"
 #include "app/client/history_lines.h"
 #include "app/client/local.h"
 #include "app/client/temp_file.h"
@@ -23,15 +23,12 @@ struct location {
 	uint64_t offset;     /* in the temporary file */
 	uint64_t size;	     /* 0: the key was removed */
 	uint64_t expires_ms; /* 0: never */
-	size_t key_offset;   /* offset of the key in the sorter's `keys` */
-	size_t key_size;
 };
 
 struct sorter {
 	const struct ary_config *config;
 	struct ary_temp_file lines;
-	struct ary_buf locations; /* array of struct location */
-	struct ary_buf keys;
+	struct ary_external_sort locations; /* a struct location for each key */
 	struct ary_buf scratch;
 	struct ary_buf line;
 	/* offset in `lines` of the first Part line of the value being received */
@@ -40,6 +37,8 @@ struct sorter {
 	struct ary_buf placement; /* the last placement map received; empty: none */
 	bool needs_placement;	  /* the output must include the placement map; see export.h */
 	uint64_t mark_ms;	  /* the server's time in the last Mark line */
+	uint64_t printed_keys;
+	uint64_t printed_bytes;
 	enum ary_status status;
 	struct ary_error err;
 };
@@ -49,8 +48,7 @@ struct sorter {
 /* Handles a Reset line: discards everything received so far. */
 static enum ary_status reset(struct sorter *sorter)
 {
-	sorter->locations.size = 0;
-	sorter->keys.size = 0;
+	ary_external_sort_release(&sorter->locations);
 	sorter->has_parts = false;
 	return ary_temp_file_clear(&sorter->lines, &sorter->err);
 }
@@ -77,11 +75,8 @@ static enum ary_status add_location(struct sorter *sorter, const struct ary_chan
 {
 	struct location location = {
 		.offset = sorter->has_parts ? sorter->parts_offset : sorter->lines.size,
-		.key_offset = sorter->keys.size,
-		.key_size = change->key.size,
 		.expires_ms = change->attributes.expires_ms,
 	};
-	const struct ary_bytes bytes = {(const uint8_t *)&location, sizeof(location)};
 	enum ary_status status = ARY_OK;
 
 	if (change->op == ARY_CHANGE_SET)
@@ -91,10 +86,7 @@ static enum ary_status add_location(struct sorter *sorter, const struct ary_chan
 	if (change->op == ARY_CHANGE_SET)
 		location.size = sorter->lines.size - location.offset;
 	sorter->has_parts = false;
-	if (!ary_buf_append(&sorter->locations, bytes) ||
-	    !ary_buf_append(&sorter->keys, change->key))
-		return ary_fail(&sorter->err, ARY_NO_MEMORY, "no memory for the keys");
-	return ARY_OK;
+	return ary_external_sort_add(&sorter->locations, change->key, &location, &sorter->err);
 }
 
 /* Saves the placement map, which is the value of SET, instead of exporting it now. Only the last
@@ -161,25 +153,7 @@ static bool handle_line(void *context, struct ary_bytes line)
 	return sorter->status == ARY_OK;
 }
 
-/* ---- Sorting and printing ---- */
-
-static struct ary_bytes key_of(const struct sorter *sorter, const struct location *location)
-{
-	return (struct ary_bytes){sorter->keys.data + location->key_offset, location->key_size};
-}
-
-/* Orders locations by key. Locations of the same key stay in the order of arrival. */
-static int compare(const void *a, const void *b, void *context)
-{
-	const struct sorter *sorter = context;
-	const struct location *one = a;
-	const struct location *other = b;
-	int order = ary_bytes_compare(key_of(sorter, one), key_of(sorter, other));
-
-	if (order != 0)
-		return order;
-	return one->key_offset < other->key_offset ? -1 : one->key_offset > other->key_offset;
-}
+/* ---- Printing ---- */
 
 /* Whether the value at LOCATION existed at the time of the last Mark line: it was neither removed
  * nor expired. The expiry time must be checked here, because the Expire line may come up to a
@@ -208,29 +182,30 @@ static enum ary_status print_lines(struct sorter *sorter, const struct location 
 	return status;
 }
 
+/* CANCELLED: standard output has failed. */
+static enum ary_status print_key(void *context, const void *value)
+{
+	struct sorter *sorter = context;
+	struct location location;
+
+	if (!ary_console_good())
+		return ARY_CANCELLED;
+	memcpy(&location, value, sizeof(location));
+	sorter->printed_bytes += location.size;
+	/* No progress meter if the exported lines go to a terminal. */
+	if (sorter->printed_keys++ % 1024 == 0 && !ary_is_terminal(1))
+		ary_console_progress("exporting", sorter->printed_bytes, sorter->lines.size);
+	return existed(sorter, &location) ? print_lines(sorter, &location) : ARY_OK;
+}
+
 static enum ary_status print_all(struct sorter *sorter)
 {
-	struct location *locations = (struct location *)(void *)sorter->locations.data;
-	size_t count = sorter->locations.size / sizeof(*locations);
-	enum ary_status status = ARY_OK;
-	uint64_t printed_bytes = 0;
+	ary_console_clear_progress();
+	enum ary_status status =
+		ary_external_sort_visit(&sorter->locations, print_key, sorter, &sorter->err);
 
 	ary_console_clear_progress();
-	if (count > 0)
-		qsort_r(locations, count, sizeof(*locations), compare, sorter);
-	for (size_t i = 0; i < count && status == ARY_OK && ary_console_good(); i++) {
-		if (i + 1 < count && ary_bytes_equal(key_of(sorter, &locations[i]),
-						     key_of(sorter, &locations[i + 1])))
-			continue;
-		if (existed(sorter, &locations[i]))
-			status = print_lines(sorter, &locations[i]);
-		printed_bytes += locations[i].size;
-		/* No progress meter if the exported lines go to a terminal. */
-		if (i % 1024 == 0 && !ary_is_terminal(1))
-			ary_console_progress("exporting", printed_bytes, sorter->lines.size);
-	}
-	ary_console_clear_progress();
-	return status;
+	return status == ARY_CANCELLED ? ARY_OK : status;
 }
 
 /* ---- The whole export ---- */
@@ -249,8 +224,7 @@ static enum ary_exit gather(struct sorter *sorter, struct ary_store *store)
 static void release(struct sorter *sorter)
 {
 	ary_temp_file_close(&sorter->lines);
-	ary_buf_release(&sorter->locations);
-	ary_buf_release(&sorter->keys);
+	ary_external_sort_release(&sorter->locations);
 	ary_buf_release(&sorter->scratch);
 	ary_buf_release(&sorter->line);
 	ary_buf_release(&sorter->placement);
@@ -258,7 +232,7 @@ static void release(struct sorter *sorter)
 
 enum ary_exit ary_export_sorted(const struct ary_config *config)
 {
-	struct sorter sorter = {.config = config};
+	struct sorter sorter = {.config = config, .locations.value_bytes = sizeof(struct location)};
 	struct ary_store *store;
 	struct ary_error err;
 	enum ary_exit code;
