@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/number.h"
 #include "log/record.h"
 
 /* The size of one read. Small enough that the bytes are still in the processor's cache when their
@@ -144,7 +145,8 @@ static enum ary_status fill(struct ary_line_reader *reader, struct ary_error *er
 		return status;
 	uint64_t offset = reader->data_offset + reader->size;
 	uint64_t left = reader->file_bytes - offset;
-	size_t room = reader->capacity - reader->size;
+	/* The rest of a buffer that has grown stays untouched, and so takes no memory. */
+	size_t room = (size_t)ary_min_u64(reader->capacity - reader->size, CHUNK_BYTES);
 	size_t size = left < room ? (size_t)left : room;
 	status = read_into_window(reader, offset, reader->size, size, err);
 	if (status == ARY_OK)

@@ -3,12 +3,20 @@
 
 #include "base/alloc.h"
 #include "base/diag.h"
+#include "base/memory/memory.h"
+#include "base/number.h"
 #include "log/filename.h"
 #include "log/segment.h"
 #include "store/archive/retention.h"
 #include "store/archive/table_private.h"
 
-enum { BUFFER_BYTES = 1 << 20 };
+/* A write buffer leaves most of the memory of jobs to the readers of the merge and the scrub. */
+enum { BUFFER_BYTES = 1 << 20, JOBS_DIVISOR = 16 };
+
+size_t ary_archive_writer_buffer_bytes(void)
+{
+	return (size_t)ary_min_u64(BUFFER_BYTES, ary_memory_cap(ARY_MEMORY_JOBS) / JOBS_DIVISOR);
+}
 
 /* Closes and removes the archive file, if it was created. */
 static void drop_file(struct ary_archive_writer *writer)
@@ -129,7 +137,8 @@ enum ary_status ary_archive_writer_add(struct ary_archive_writer *writer,
 		return ARY_OK;
 	}
 	bool is_long = line->line.size >= ARY_MERGE_UNBUFFERED_BYTES_MIN;
-	if (is_long || writer->buffer.size + line->line.size > BUFFER_BYTES)
+	size_t buffer_bytes = ary_archive_writer_buffer_bytes();
+	if (is_long || writer->buffer.size + line->line.size > buffer_bytes)
 		status = flush(writer, err);
 	if (is_long && status == ARY_OK)
 		status = append(writer, line->line, err);
@@ -138,7 +147,7 @@ enum ary_status ary_archive_writer_add(struct ary_archive_writer *writer,
 	writer->lines++;
 	if (is_long)
 		return ARY_OK;
-	return ary_buf_reserve(&writer->buffer, BUFFER_BYTES - writer->buffer.size) &&
+	return ary_buf_reserve(&writer->buffer, buffer_bytes - writer->buffer.size) &&
 			       ary_buf_append(&writer->buffer, line->line)
 		       ? ARY_OK
 		       : ary_fail(err, ARY_NO_MEMORY, "no memory for a compaction");

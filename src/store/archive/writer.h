@@ -20,6 +20,9 @@
  * separate write. */
 enum { ARY_MERGE_UNBUFFERED_BYTES_MIN = 128 * 1024 };
 
+/* The size of each of a merge's two write buffers: for the new segment, and for the archive. */
+size_t ary_archive_writer_buffer_bytes(void);
+
 /* How many bytes a merge expects to write. */
 struct ary_archive_estimate {
 	uint64_t dropped_bytes; /* bytes of dropped records, which go to the archive */

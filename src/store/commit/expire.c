@@ -17,6 +17,9 @@ static const uint64_t GATHER_NS = 100000000;
 /* The commit thread polls the wall clock at least this often, because the clock may be set. */
 static const uint64_t POLL_MS = 1000;
 
+/* A group takes no further Expire record once its tombstones have this size. */
+static const uint64_t GROUP_BYTES = 256 << 10;
+
 /* Adds the Expire record of EXPIRED. Returns false if it cannot be encoded. */
 static bool append_record(struct ary_store *store, struct ary_append *append,
 			  const struct ary_expired *expired)
@@ -45,7 +48,8 @@ void ary_expire_append(struct ary_store *store, struct ary_append *append)
 	const struct ary_instant now = {{append->time_ms, steady_ns / 1000000}};
 	if (steady_ns < committer->expire_retry_ns && ary_expiry_queue_has_expired(queue, now))
 		return;
-	while (committer->expired_count < ARY_GROUP_EXPIRED_MAX) {
+	while (committer->expired_count < ARY_GROUP_EXPIRED_MAX &&
+	       append->tombstone_bytes < GROUP_BYTES) {
 		struct ary_expired expired;
 		if (!ary_index_take_expired(store->index, now, &expired)) {
 			/* No expired value is left. The next value that expires starts a new delay

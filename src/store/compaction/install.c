@@ -13,8 +13,8 @@
 #include "store/datadir/log_reader.h"
 
 /* After a merge, jobs on the commit thread point the index to the new locations. One job handles
- * this many records, and the commit thread does nothing else meanwhile. */
-enum { MOVE_LINES = 512 };
+ * this many records, or fewer with long keys. The commit thread does nothing else meanwhile. */
+enum { MOVE_LINES = 512, MOVE_KEY_BYTES = 128 * 1024 };
 
 /* The new location of one record. The key of a Set is in `keys` of struct move. */
 struct moved {
@@ -122,7 +122,7 @@ static enum ary_status move_line(void *context, const struct ary_scan_line *line
 	};
 	if (!ary_buf_append(&move->keys, record->key))
 		return ary_fail(err, ARY_NO_MEMORY, "no memory to apply a compaction to the index");
-	if (++move->count == MOVE_LINES)
+	if (++move->count == MOVE_LINES || move->keys.size >= MOVE_KEY_BYTES)
 		run_job(move, relocate);
 	return ARY_OK;
 }

@@ -18,8 +18,6 @@
 #include "store/core/rate_limit.h"
 #include "store/datadir/log_reader.h"
 
-enum { COPY_BUFFER_BYTES = 1 << 20 };
-
 /* The state of a running merge. */
 struct work {
 	struct ary_store *store;
@@ -92,7 +90,7 @@ static enum ary_status put_line(struct work *work, struct ary_bytes line, struct
 	}
 	if (!ary_buf_append(&work->buffer, line))
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for a compaction");
-	return work->buffer.size >= COPY_BUFFER_BYTES ? flush(work, err) : ARY_OK;
+	return work->buffer.size >= ary_archive_writer_buffer_bytes() ? flush(work, err) : ARY_OK;
 }
 
 static enum ary_status put_control_line(struct work *work, const struct ary_record *record,

@@ -1,11 +1,16 @@
 /* SPDX-License-Identifier: MIT */
 /* Range scans and counts of keys. They use only the index, and read no record. */
+#include "base/memory/memory.h"
 #include "store/core/apply.h"
 #include "store/core/state.h"
 #include "store/store.h"
 
 /* How many times one call of ary_store_count takes the lock of the index. */
 enum { COUNT_TURNS = 4 };
+
+/* Callers copy the keys of a scan, so it ends once they have this fraction of the memory of jobs.
+ * Only keys above the default size limit get there before ARY_SCAN_KEYS_MAX. */
+enum { JOBS_DIVISOR = 3 };
 
 /* Wraps a visitor, so that expired keys are skipped. */
 struct scan {
@@ -67,6 +72,8 @@ void ary_store_list(struct ary_store *store, struct ary_bytes prefix, struct ary
 struct bounded_scan {
 	struct scan scan;
 	struct ary_scanned *scanned;
+	uint64_t key_bytes;
+	uint64_t key_bytes_max;
 	bool failed;
 };
 
@@ -78,7 +85,8 @@ static bool visit_bounded(void *context, struct ary_bytes key, const struct ary_
 	scanned->entry = entry;
 	if (!visit_entry(&bounded->scan, key, entry))
 		return false;
-	if (scanned->keys < ARY_SCAN_KEYS_MAX)
+	bounded->key_bytes += key.size;
+	if (scanned->keys < ARY_SCAN_KEYS_MAX && bounded->key_bytes < bounded->key_bytes_max)
 		return true;
 	scanned->is_cut = true;
 	bounded->failed = !ary_buf_append(&scanned->last, key);
@@ -91,6 +99,7 @@ enum ary_status ary_store_scan(struct ary_store *store, const struct ary_key_ran
 	struct bounded_scan bounded = {
 		.scan = {.store = store, .visit = visit, .context = context},
 		.scanned = scanned,
+		.key_bytes_max = ary_memory_cap(ARY_MEMORY_JOBS) / JOBS_DIVISOR,
 	};
 	scanned->is_cut = false;
 	scanned->last.size = 0;

@@ -6,6 +6,7 @@
 
 #include "base/alloc.h"
 #include "base/hash.h"
+#include "base/memory/memory.h"
 #include "base/number.h"
 #include "log/filename.h"
 #include "store/archive/table.h"
@@ -21,6 +22,9 @@ enum { FINGERPRINT_BYTES = 512 };
 /* Radix sort of 64-bit numbers, in six passes of DIGIT_BITS bits each. For fewer than
  * RADIX_COUNT_MIN numbers, qsort is faster. */
 enum { DIGIT_BITS = 11, DIGITS = 1 << DIGIT_BITS, RADIX_COUNT_MIN = 512 };
+
+/* The sort takes this fraction of the memory of jobs. A block's entries take up to 2 MiB. */
+enum { JOBS_DIVISOR = 16 };
 
 static const struct ary_hash_secret secret;
 
@@ -54,7 +58,7 @@ static void sort_by_digit(const uint64_t *from, uint64_t *to, size_t count, unsi
 
 /* LSD radix sort, whose time does not depend on how many lines have the same key. qsort is only the
  * fallback: with it, sorting takes half of the time to index a block. */
-void ary_key_index_sort(uint64_t *numbers, size_t count)
+static void sort_with_copy(uint64_t *numbers, size_t count)
 {
 	uint64_t *copy = count >= RADIX_COUNT_MIN ? ary_try_alloc(count * sizeof(*copy)) : NULL;
 	if (copy == NULL) {
@@ -67,6 +71,38 @@ void ary_key_index_sort(uint64_t *numbers, size_t count)
 		sort_by_digit(copy, numbers, count, shift + DIGIT_BITS);
 	}
 	free(copy);
+}
+
+/* Moves the NUMBERS that lack BIT to the front, and returns how many they are. */
+static size_t partition(uint64_t *numbers, size_t count, uint64_t bit)
+{
+	size_t lower = 0;
+	for (size_t i = 0; i < count; i++) {
+		uint64_t number = numbers[i];
+		numbers[i] = numbers[lower];
+		numbers[lower] = number;
+		lower += (number & bit) == 0;
+	}
+	return lower;
+}
+
+/* Binary MSD radix sort of NUMBERS, which are equal above BIT. It splits them in place until there
+ * is memory for the copy of a part. Calls nest at most 65 deep. */
+/* NOLINTNEXTLINE(misc-no-recursion): no deeper than that */
+static void sort_from_bit(uint64_t *numbers, size_t count, uint64_t bit)
+{
+	if (count * sizeof(*numbers) <= ary_memory_cap(ARY_MEMORY_JOBS) / JOBS_DIVISOR) {
+		sort_with_copy(numbers, count);
+	} else if (bit != 0) {
+		size_t lower = partition(numbers, count, bit);
+		sort_from_bit(numbers, lower, bit >> 1);
+		sort_from_bit(numbers + lower, count - lower, bit >> 1);
+	}
+}
+
+void ary_key_index_sort(uint64_t *numbers, size_t count)
+{
+	sort_from_bit(numbers, count, UINT64_C(1) << 63);
 }
 
 /* ---- Headers ---- */

@@ -7,6 +7,7 @@
 
 #include "base/alloc.h"
 #include "base/diag.h"
+#include "base/memory/memory.h"
 #include "base/number.h"
 #include "log/filename.h"
 #include "store/commit/append.h"
@@ -14,8 +15,8 @@
 #include "store/raftlog/raft_log.h"
 #include "store/space/space.h"
 
-/* The index is read in pages of PAGE_KEYS keys. A write that adds or removes a key waits while a
- * page is read, so pages are short. */
+/* The index is read in pages of up to PAGE_KEYS keys. A write that adds or removes a key waits
+ * while a page is read, so pages are short. */
 enum { PAGE_KEYS = 256, BLOCK_BYTES = 1 << 16 };
 
 /* SNAPSHOT is written once the log has grown by a certain multiple of the index's size. When the
@@ -34,15 +35,14 @@ struct writer {
 	const atomic_bool *cancelled;
 	struct ary_file *file;
 	struct ary_snapshot_head head;
-	struct ary_buf segments; /* array of struct ary_snapshot_segment */
-	struct ary_buf slots;	 /* array of uint32_t: the table slot of each segment */
-	struct ary_buf terms;
-	struct ary_buf uploads;
+	struct ary_buf footer;	       /* begins with an array of struct ary_snapshot_segment */
+	struct ary_buf slots;	       /* array of uint32_t: the table slot of each segment */
 	struct listed_slot *positions; /* `head.listed_count` of them, sorted by slot */
 	uint64_t seq_last; /* the last seq of the segments whose keys go into SNAPSHOT */
 	struct ary_buf block;
 	struct ary_buf last; /* the key that was visited last */
 	size_t page;	     /* keys visited in the current scan of the index; at most PAGE_KEYS */
+	bool has_more;	     /* the current scan has stopped before the end of the index */
 	uint64_t offset;     /* the file offset of the next write */
 	enum ary_status status;
 	struct ary_error err;
@@ -50,7 +50,10 @@ struct writer {
 
 static void append(struct writer *writer, struct ary_buf *out, const void *data, size_t size)
 {
-	if (writer->status == ARY_OK && !ary_buf_append(out, (struct ary_bytes){data, size}))
+	/* The footer grows with the large values. SNAPSHOT is only a cache, so it may fail. */
+	bool fits = out->size + size <= ary_memory_cap(ARY_MEMORY_JOBS);
+	if (writer->status == ARY_OK &&
+	    (!fits || !ary_buf_append(out, (struct ary_bytes){data, size})))
 		writer->status = ary_fail(&writer->err, ARY_NO_MEMORY,
 					  "no memory for " ARY_FILENAME_SNAPSHOT);
 }
@@ -118,7 +121,7 @@ static void add_segment(struct writer *writer, const struct ary_segment_entry *e
 		.is_merged = entry->merged,
 		.is_replicated = entry->is_replicated,
 	};
-	append(writer, &writer->segments, &info, sizeof(info));
+	append(writer, &writer->footer, &info, sizeof(info));
 	append(writer, &writer->slots, &entry->slot, sizeof(entry->slot));
 	writer->head.segment_count++;
 }
@@ -215,8 +218,9 @@ static bool visit_key(void *context, struct ary_bytes key, const struct ary_entr
 {
 	struct writer *writer = context;
 	add_key(writer, key, entry);
-	if (++writer->page < PAGE_KEYS)
+	if (++writer->page < PAGE_KEYS && writer->block.size < BLOCK_BYTES)
 		return true;
+	writer->has_more = true;
 	writer->last.size = 0;
 	append(writer, &writer->last, key.data, key.size);
 	return false;
@@ -241,13 +245,14 @@ static void write_keys(struct writer *writer)
 			.after = writer->last.size > 0,
 		};
 		writer->page = 0;
+		writer->has_more = false;
 		ary_index_scan(writer->store->index, &range, visit_key, writer);
 		uint64_t bytes = writer->block.size;
 		if (bytes < BLOCK_BYTES)
 			continue;
 		flush_block(writer);
 		throttle(writer, bytes);
-	} while (writer->page == PAGE_KEYS && writer->status == ARY_OK);
+	} while (writer->has_more && writer->status == ARY_OK);
 	if (writer->block.size > 0)
 		flush_block(writer);
 	writer->head.keys_bytes = writer->offset - sizeof(writer->head);
@@ -268,7 +273,7 @@ static bool is_upload_needed(const struct ary_store *store, const struct ary_upl
 static bool add_upload(void *context, const struct ary_upload *upload)
 {
 	struct writer *writer = context;
-	struct ary_buf *out = &writer->uploads;
+	struct ary_buf *out = &writer->footer;
 	bool is_listed = upload->is_current && upload->by_set.number <= writer->seq_last;
 	struct ary_snapshot_upload item = {
 		.upload = upload->by_upload.number,
@@ -307,7 +312,7 @@ static void add_terms(struct writer *writer, const struct ary_term_run *runs, si
 {
 	while (count > 0 && runs[count - 1].first > writer->seq_last)
 		count--;
-	append(writer, &writer->terms, runs, count * sizeof(*runs));
+	append(writer, &writer->footer, runs, count * sizeof(*runs));
 	writer->head.term_count = count;
 }
 
@@ -346,7 +351,7 @@ static void collect_footer(struct ary_store *store, struct ary_job *job)
  * change meanwhile: no merge runs, and appends only add bytes after them. */
 static void hash_segments(struct writer *writer)
 {
-	struct ary_snapshot_segment *segments = (void *)writer->segments.data;
+	struct ary_snapshot_segment *segments = (void *)writer->footer.data;
 	const uint32_t *slots = (const void *)writer->slots.data;
 	for (size_t i = 0; writer->status == ARY_OK && i < writer->head.segment_count; i++) {
 		struct ary_segment *segment =
@@ -363,11 +368,9 @@ static void write_footer(struct writer *writer)
 	struct ary_snapshot_head *head = &writer->head;
 	run_job(writer, collect_footer);
 	hash_segments(writer);
-	append(writer, &writer->segments, writer->terms.data, writer->terms.size);
-	append(writer, &writer->segments, writer->uploads.data, writer->uploads.size);
-	head->footer_bytes = writer->segments.size;
-	head->footer_hash = ary_hash_long(&head->secret, ary_buf_view(&writer->segments));
-	write_next(writer, ary_buf_view(&writer->segments));
+	head->footer_bytes = writer->footer.size;
+	head->footer_hash = ary_hash_long(&head->secret, ary_buf_view(&writer->footer));
+	write_next(writer, ary_buf_view(&writer->footer));
 	ary_snapshot_head_finish(head);
 	write_at(writer, 0, (struct ary_bytes){(const uint8_t *)head, sizeof(*head)});
 }
@@ -481,10 +484,8 @@ void ary_snapshot_write_if_due(struct ary_store *store, struct ary_pacer *pacer,
 			ary_diag_failure(ARY_DIAG_WARN, "snapshot_not_written", &writer->err);
 	}
 	free(writer->positions);
-	ary_buf_release(&writer->segments);
+	ary_buf_release(&writer->footer);
 	ary_buf_release(&writer->slots);
-	ary_buf_release(&writer->terms);
-	ary_buf_release(&writer->uploads);
 	ary_buf_release(&writer->block);
 	ary_buf_release(&writer->last);
 	free(writer);

@@ -6,10 +6,11 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/memory/memory.h"
 #include "lib/test.h"
 #include "store/history/key_index.h"
 
-enum { COUNT_MAX = 5000 };
+enum { COUNT_MAX = 60000 };
 
 static int compare(const void *a, const void *b)
 {
@@ -55,4 +56,19 @@ TEST(sorting_needs_no_memory)
 	expect_sorted(COUNT_MAX, UINT64_MAX);
 	assert_true(ary_alloc_failed());
 	ary_alloc_fail_at(0, 0);
+}
+
+TEST(a_small_memory_limit_sorts_in_parts)
+{
+	static const uint64_t masks[] = {UINT64_MAX, 0xffffff, 7};
+
+	ary_memory_set_limit(1 << 20, 0);
+	for (size_t i = 0; i < sizeof(masks) / sizeof(masks[0]); i++) {
+		unsigned long long before = ary_alloc_count();
+
+		expect_sorted(COUNT_MAX, masks[i]);
+		assert_true(ary_alloc_count() - before > 2);
+	}
+	expect_sorted(COUNT_MAX, 1);
+	ary_memory_set_limit(0, 0);
 }
