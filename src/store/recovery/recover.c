@@ -12,6 +12,7 @@
 #include "store/core/visibility.h"
 #include "store/datadir/log_reader.h"
 #include "store/raftlog/raft_log.h"
+#include "store/recovery/forecast.h"
 #include "store/recovery/loader.h"
 #include "store/recovery/snapshot.h"
 
@@ -27,6 +28,7 @@ struct recovery {
 	struct ary_inventory inventory;
 	struct ary_log_reader reader;
 	struct ary_snapshot snapshot;
+	struct ary_forecast forecast;
 	struct ary_loader loader;   /* applies Set, Rm and Expire records to the index */
 	struct ary_upload *uploads; /* list of uploads (by `due_next`), held until replay ends */
 	bool unused;		    /* the last segment is empty and is left out of the table */
@@ -369,6 +371,7 @@ static enum ary_status replay(struct recovery *recovery, struct ary_error *err)
 	ary_loader_stop(&recovery->loader);
 	ary_segment_table_recount(&store->segments);
 	ary_log_reader_release(reader);
+	ary_forecast_check(&recovery->forecast, reader->total_bytes, reader->total_bytes);
 	if (status == ARY_OK && ary_index_bulk_end(store->index) != ARY_OK)
 		return fail_memory(err);
 	return status == ARY_OK ? ary_parts_finalize_held(store, &recovery->uploads, err) : status;
@@ -566,7 +569,7 @@ static enum ary_status check_replicated(struct ary_store *store, struct ary_erro
 
 enum ary_status ary_recover(struct ary_store *store, struct ary_error *err)
 {
-	struct recovery recovery = {.store = store};
+	struct recovery recovery = {.store = store, .forecast.store = store};
 	enum ary_status status = ary_inventory_load(store->dir, &recovery.inventory, err);
 	if (status != ARY_OK)
 		return status;
@@ -578,8 +581,8 @@ enum ary_status ary_recover(struct ary_store *store, struct ary_error *err)
 		.on_record = load_line,
 		.on_report = end_segment,
 		.context = &recovery,
-		.progress = store->options.progress,
-		.progress_context = store->options.progress_context,
+		.progress = ary_forecast_progress,
+		.progress_context = &recovery.forecast,
 	};
 	store->is_replicated = recovery.inventory.is_replicated;
 	store->is_sharded = recovery.inventory.is_sharded;
