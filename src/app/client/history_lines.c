@@ -4,6 +4,7 @@
 #include "api/history/point_in_time.h"
 #include "app/client/local.h"
 #include "app/options/console.h"
+#include "base/memory/memory.h"
 #include "store/history/undo.h"
 
 enum ary_exit ary_history_lines_parse_at(const struct ary_config *config,
@@ -99,6 +100,7 @@ enum ary_exit ary_history_lines_read(const struct ary_config *config, struct ary
 {
 	struct ary_history_changes_options options = {
 		.is_undo = is_undo,
+		.bytes_max = ary_memory_cap(ARY_MEMORY_BODIES),
 		.prefix = ary_bytes_of(config->prefix),
 	};
 	enum ary_exit code = ary_history_lines_parse_at(config, &options.when);
