@@ -219,13 +219,15 @@ struct ary_index_usage ary_index_usage(const struct ary_index *index)
 	return (struct ary_index_usage){.held_bytes = held, .needed_bytes = needed};
 }
 
-/* An index whose keys alone exceed the limit may have gaps in proportion. */
-static bool is_cramped(const struct ary_index *index)
+/* An index whose keys alone exceed the limit may have gaps in proportion. A bulk load must leave
+ * room for its tree, whose nodes may not fit into the gaps. */
+static bool is_cramped(struct ary_index *index)
 {
 	uint64_t gap_units = ary_arena_gap_units(&index->arena);
 
 	return gap_units > index->arena.gap_units_max && gap_units > index->arena.live_units / 64 &&
-	       ary_index_usage(index).held_bytes > index->held_bytes_max;
+	       (index->bulk ? ary_index_bulk_bytes(index) : ary_index_usage(index).held_bytes) >
+		       index->held_bytes_max;
 }
 
 void ary_index_reclaim(struct ary_index *index)

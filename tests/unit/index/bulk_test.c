@@ -365,6 +365,33 @@ static void put_number(struct ary_index *index, uint64_t number)
 	assert_false(had);
 }
 
+/* The gaps are within the limit, but only without the tree. */
+TEST(a_confined_load_closes_gaps_to_make_room_for_the_tree)
+{
+	enum { KEYS = 250000, GAP_BYTES = 512 << 10 };
+	struct ary_hash_secret secret = fixed_secret();
+	struct ary_index *index = ary_index_create(&secret);
+	struct ary_entry old;
+
+	ary_index_bulk_begin(index, KEYS);
+	for (uint64_t i = 0; i < KEYS; i++)
+		put_number(index, i);
+	uint64_t bytes_max = ary_index_usage(index).held_bytes + GAP_BYTES;
+
+	ary_index_confine(index, bytes_max, GAP_BYTES);
+	for (uint64_t i = 0; i < KEYS; i += 5) {
+		uint64_t key = __builtin_bswap64(i);
+
+		assert_true(ary_index_remove(
+			index, (struct ary_bytes){(uint8_t *)&key, sizeof(key)}, &old));
+		if (i % 5000 == 0)
+			ary_index_reclaim(index);
+	}
+	assert_int_equal(ary_index_bulk_end(index), ARY_OK);
+	assert_true(ary_index_usage(index).held_bytes <= bytes_max);
+	ary_index_destroy(index);
+}
+
 /* The tree of so many keys needs more than what is left of the last chunk. */
 TEST(bulk_end_without_memory_says_so)
 {
