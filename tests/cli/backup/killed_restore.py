@@ -102,7 +102,7 @@ def server_and_directory():
         if folder in words:
             is_whole("--dir", copy)
 
-    node.options = ()
+    node.options = ("--history-except", FLAG[0])
     awaits_data(node.serve().wait_for_event("awaiting_data"))
     flagged = node.ask("GET", "/keys/" + FLAG).expect(200).revision()
     midway = now()
