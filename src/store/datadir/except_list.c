@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include "store/datadir/except_list.h"
 
-#include "log/placement_map.h"
 #include "change/restoring.h"
+#include "log/placement_map.h"
 
 enum ary_status ary_except_list_check(const char *list, struct ary_error *err)
 {
@@ -34,12 +34,12 @@ uint32_t ary_except_list_match(const char *list, struct ary_bytes key)
 {
 	struct ary_bytes rest = ary_except_list_text(list);
 
-	/* An undo needs the history of the restore flag. */
-	if (ary_restoring_is_key(key))
+	/* An undo needs the history of the placement map and of the restore flag. */
+	if (ary_bytes_equal(key, ary_bytes_of(ARY_PLACEMENT_KEY)) || ary_restoring_is_key(key))
 		return 0;
 	for (uint32_t bit = 1; rest.size > 0; bit <<= 1) {
 		if (ary_bytes_start_with(key, ary_bytes_cut(rest, ',', &rest)))
-			return ary_bytes_equal(key, ary_bytes_of(ARY_PLACEMENT_KEY)) ? 0 : bit;
+			return bit;
 	}
 	return 0;
 }
