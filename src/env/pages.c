@@ -55,6 +55,16 @@ void ary_pages_forbid_huge(void)
 	(void)prctl(PR_SET_THP_DISABLE, 1, 0, 0, 0);
 }
 
+void ary_pages_discard(void *data, size_t bytes)
+{
+	size_t page = (size_t)sysconf(_SC_PAGESIZE);
+	size_t before = (page - (uintptr_t)data % page) % page;
+
+	if (bytes > before)
+		(void)madvise((uint8_t *)data + before, (bytes - before) / page * page,
+			      MADV_DONTNEED);
+}
+
 void ary_pages_free(void *pages, size_t bytes)
 {
 	unmap(pages, bytes);

@@ -26,6 +26,10 @@ void ary_pages_prefer_huge(void *pages, size_t bytes);
  * just begun may take 2 MiB. */
 void ary_pages_forbid_huge(void);
 
+/* Gives the whole pages within the BYTES at DATA back to the system. They stay usable, but lose
+ * their contents. */
+void ary_pages_discard(void *data, size_t bytes);
+
 /* Takes the BYTES at PAGES, and gives their memory back to the system. */
 void ary_pages_free(void *pages, size_t bytes);
 

@@ -6,7 +6,9 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/memory/memory.h"
 #include "base/number.h"
+#include "env/pages.h"
 #include "index/arena.h"
 
 enum {
@@ -371,7 +373,8 @@ static void fill_gaps(struct ary_expiry_queue *queue, ary_expiry_queue_mover mov
 	ary_mutex_unlock(&queue->lock);
 }
 
-/* Frees the chunks that are unused, but for some room to grow again. */
+/* Frees the chunks that are unused, but for some room to grow again. While memory is short, that
+ * room gives up its pages. */
 static void free_unused(struct ary_expiry_queue *queue)
 {
 	while (queue->chunk_count > (queue->used + CHUNK_TIMERS / 2) / CHUNK_TIMERS + 1) {
@@ -380,6 +383,14 @@ static void free_unused(struct ary_expiry_queue *queue)
 
 		ary_mutex_unlock(&queue->lock);
 		ary_arena_free_chunk(number, queue->chunks[number]);
+	}
+	if (ary_memory_cap(ARY_MEMORY_FREED) == UINT64_MAX)
+		return;
+	for (uint32_t block = block_count(queue); block / CHUNK_BLOCKS < queue->chunk_count;) {
+		uint32_t count = CHUNK_BLOCKS - block % CHUNK_BLOCKS;
+
+		ary_pages_discard(block_at(queue, block), count * sizeof(struct ary_expiry_block));
+		block += count;
 	}
 }
 

@@ -4,6 +4,7 @@
 /* Tier: asan */
 #include <stdio.h>
 
+#include "base/memory/memory.h"
 #include "index/index.h"
 #include "lib/test.h"
 
@@ -46,5 +47,37 @@ TEST(scattered_short_keys_make_room_for_long_ones)
 	assert_true(fill(index, LONG) >= count / 5 * SHORT / LONG);
 	for (unsigned i = 0; i < count; i++)
 		assert_int_equal(ary_index_get(index, key_of(i, SHORT), &entry), i % 5 != 0);
+	ary_index_destroy(index);
+}
+
+TEST(timers_survive_when_their_unused_pages_are_given_back)
+{
+	enum { KEYS = 12000, KEPT = 1001 };
+	const struct ary_hash_secret secret = {0};
+	struct ary_index *index = ary_index_create(&secret);
+	struct ary_expired expired;
+	struct ary_entry old;
+	bool had;
+
+	ary_memory_set_limit(BYTES_MAX, 0);
+	for (unsigned round = 0; round < 2; round++) {
+		for (unsigned i = round * KEPT; i < KEYS; i++) {
+			struct ary_entry entry = {.seq = i,
+						  .has_ttl = true,
+						  .expiry = {{i + 1, i + 1}}};
+
+			assert_int_equal(ary_index_put(index, key_of(i, 8), &entry, &had, &old),
+					 ARY_OK);
+		}
+		for (unsigned i = KEPT; round == 0 && i < KEYS; i++)
+			assert_true(ary_index_remove(index, key_of(i, 8), &old));
+		ary_index_reclaim(index);
+	}
+	for (unsigned i = 0; i < KEYS; i++) {
+		assert_true(ary_index_take_expired(index, (struct ary_instant){{i + 1, i + 1}},
+						   &expired));
+		assert_int_equal(expired.seq, i);
+	}
+	ary_memory_set_limit(0, 0);
 	ary_index_destroy(index);
 }
