@@ -10,6 +10,7 @@
 #include "env/pages.h"
 #include "index/expiry_queue.h"
 #include "log/lock_mark.h"
+#include "log/placement_map.h"
 #include "store/core/state.h"
 
 enum {
@@ -139,8 +140,10 @@ static uint64_t margin_of(const struct ary_store *store, const struct ary_write 
 /* There is only one placement map and one restore flag, so they always fit. */
 static bool is_exempt(const struct ary_store *store, const struct ary_write *first)
 {
-	return store->cache != NULL || first->step != NULL ||
-	       (!first->is_batch && ary_restoring_is_key(first->key));
+	bool is_own = ary_restoring_is_key(first->key) ||
+		      ary_bytes_equal(first->key, ary_bytes_of(ARY_PLACEMENT_KEY));
+
+	return store->cache != NULL || (is_own && !first->is_batch);
 }
 
 static enum ary_status refuse(struct ary_key_memory *memory, struct ary_write *first)
