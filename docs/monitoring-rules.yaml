@@ -21,6 +21,17 @@ groups:
           summary: "{{ $labels.instance }} refuses requests"
           description: >-
             GET /readyz has the reason: a full disk, a failed write or fsync, or a long start.
+      - alert: AryavarthMemoryFillsUp
+        expr: >-
+          aryavarth_memory_keys_bytes / (aryavarth_memory_keys_bytes_max > 0) >= 0.8
+          unless aryavarth_cache_bytes > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: The keys of {{ $labels.instance }} take {{ $value | humanizePercentage }} of their memory
+          description: >-
+            At 100 %, new keys get 507. Delete keys, move some, or raise the memory limit.
       - alert: AryavarthDiskFillsUp
         # A short window and a long "for" keep a single import from firing the alert.
         # History yields to writes, so it counts as free.

@@ -29,12 +29,25 @@ tests:
       - {series: 'aryavarth_cluster_clock_ahead_seconds{instance="well", member="a"}', values: '0.5x60'}
       - {series: 'aryavarth_history_early_drops_total{instance="cramped"}', values: '0x20 1x40'}
       - {series: 'aryavarth_history_early_drops_total{instance="well"}', values: '3x60'}
+      - {series: 'aryavarth_memory_keys_bytes{instance="crowded"}', values: '80x60'}
+      - {series: 'aryavarth_memory_keys_bytes_max{instance="crowded"}', values: '100x60'}
+      - {series: 'aryavarth_cache_bytes{instance="crowded"}', values: '0x60'}
+      - {series: 'aryavarth_memory_keys_bytes{instance="well"}', values: '79x60'}
+      - {series: 'aryavarth_memory_keys_bytes_max{instance="well"}', values: '100x60'}
+      - {series: 'aryavarth_cache_bytes{instance="well"}', values: '0x60'}
+      - {series: 'aryavarth_memory_keys_bytes{instance="unlimited"}', values: '80x60'}
+      - {series: 'aryavarth_memory_keys_bytes_max{instance="unlimited"}', values: '0x60'}
+      - {series: 'aryavarth_cache_bytes{instance="unlimited"}', values: '0x60'}
+      - {series: 'aryavarth_memory_keys_bytes{instance="cache"}', values: '100x60'}
+      - {series: 'aryavarth_memory_keys_bytes_max{instance="cache"}', values: '100x60'}
+      - {series: 'aryavarth_cache_bytes{instance="cache"}', values: '1x60'}
     promql_expr_test:
       - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
         eval_time: 50m
         exp_samples:
           - {labels: '{alertname="AryavarthDown", instance="down"}', value: 1}
           - {labels: '{alertname="AryavarthNotReady", instance="starting"}', value: 1}
+          - {labels: '{alertname="AryavarthMemoryFillsUp", instance="crowded"}', value: 1}
           - {labels: '{alertname="AryavarthErrors", instance="failing"}', value: 1}
           - {labels: '{alertname="AryavarthSlowSyncs", instance="slow"}', value: 1}
           - {labels: '{alertname="AryavarthNoLeader", instance="alone"}', value: 1}

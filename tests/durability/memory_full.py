@@ -20,10 +20,10 @@ def stats_of(node):
 
 
 def fill(node):
-    """Ends with short keys, so that no key fits any more."""
-    for keys in map(key_of, range(20000)), map(str, range(2000)):
-        lines = json_lines({"cmd": "Set", "key": key, "value": "1"} for key in keys)
-        node.send("POST", "/changes", lines).receive().expect(FULL)
+    """The keys of one group commit are overestimated, so single writes take the rest."""
+    lines = json_lines({"cmd": "Set", "key": key_of(i), "value": "1"} for i in range(12000))
+    node.send("POST", "/changes", lines).receive().expect(FULL)
+    assert any(node.ask("PUT", f"/keys/{i:090}", "1").status == 507 for i in range(1000))
 
 
 def expect_only_new_keys_refused(node):
@@ -32,7 +32,7 @@ def expect_only_new_keys_refused(node):
     assert "delete keys" in node.ask("PUT", new, "1").expect(FULL).json()["detail"]
     node.send("PUT", new, bytes(2 * MIB)).receive().expect(FULL)
     node.ask("POST", new + "?incr").expect(FULL)
-    node.ask("POST", "/keys?prefix=new/", "1").expect(FULL)
+    node.ask("POST", "/keys?prefix=" + "n" * 100, "1").expect(FULL)
     node.ask("POST", "/changes", batch, {"Content-Type": "application/json"}).expect(FULL)
     node.ask("PUT", old, bytes(2 * MIB)).expect(204)
     node.ask("PUT", old + "?ttl=1h", "1").expect(204)

@@ -9,9 +9,10 @@ import {once} from 'node:events'
 import {rmSync, writeFileSync} from 'node:fs'
 import {promisify} from 'node:util'
 import {
-  browser, check, expectAccessible, finish, folder, freePort, link, openPage, program, Server, until
+  browser, check, expectAccessible, finish, folder, freePort, link, program, Server, until
 } from './lib.mjs'
 import {expiredJwtOf, jwtOf, startServer} from './issuer.mjs'
+import {expectAccessibleEverywhere, oldParts, says, shows, visit} from './overview-lib.mjs'
 
 const FAILING = /status of 503|ERR_/
 const POLLS = /\/(readyz\?|stats|cluster|metrics)/
@@ -26,44 +27,6 @@ async function put(server, path, body = 'v') {
   return reply
 }
 
-// Runs WORK on a page at PLACE of /browse.
-async function visit({url}, {place = '', ...options}, work) {
-  const viewport = {width: 1280, height: 800}
-  const page = await openPage(url, `/browse${place}`, {viewport, ...options})
-  try {
-    await work(page)
-  } finally {
-    await page.context().close()
-  }
-}
-
-// Waits until the visible text of a part of the overview, with single spaces, matches WANTED.
-async function shows(page, name, wanted) {
-  let found = ''
-  const pattern = wanted instanceof RegExp ? wanted : {test: text => text.includes(wanted)}
-  await until(wanted, async () => {
-    const texts = await page.locator(`#overview-${name}:visible`).allInnerTexts()
-    return pattern.test((found = texts.join().replace(/\s+/g, ' ')))
-  }).catch(() => assert.fail(`${name} has "${found}", not ${wanted}`))
-}
-
-const says = (page, label) =>
-  page.locator('#overview-head').getByText(label, {exact: true}).waitFor()
-const oldParts = page => page.locator('#overview-pane .is-old:visible').count()
-
-async function expectAccessibleEverywhere(page) {
-  for (const colorScheme of ['light', 'dark'])
-    for (const width of [390, 1280]) {
-      await page.emulateMedia({colorScheme})
-      await page.setViewportSize({width, height: 800})
-      await link(page, 'Overview').click()
-      await page.locator('#overview-head').waitFor()
-      await expectAccessible(page)
-      const fits = element => element.scrollWidth <= element.clientWidth
-      for (const part of ['html', '#overview-pane']) assert(await page.locator(part).evaluate(fits))
-    }
-}
-
 // ---- One node ----
 
 const single = await start()
@@ -74,7 +37,7 @@ await check('overview: the figures are right, also those from before it was open
     await says(page, 'Healthy')
     const {version, live_bytes, log_bytes} = await (await send(single, 'GET', 'stats')).json()
     await shows(page, 'head', `${hostOf(single)} Healthy Aryavarth ${version} · single node · up `)
-    await shows(page, 'keys', /^Keys 3 1 with a TTL$/)
+    await shows(page, 'keys', /^Keys 3 1 with a TTL \d+ % of [\d.]+ .iB of memory$/)
     await shows(page, 'data', `Live data ${Math.round(live_bytes / 1024)} KiB `)
     await shows(page, 'disk', `On disk ${Math.round(log_bytes / 1024)} KiB `)
     await shows(page, 'history', 'Complete')
@@ -214,6 +177,21 @@ await check('overview: a new browser sees a server start', async () => {
     await says(page, 'Healthy')
   })
   await second.kill()
+})
+
+await check('overview: the gauge warns before the memory is full', async () => {
+  const server = await start('--memory-bytes', '16M')
+  const lineOf = (_, i) => JSON.stringify({cmd: 'Set', key: `k/${i}`.padEnd(1000, 'x'), value: ''})
+  const fill = length => send(server, 'POST', 'changes', Array.from({length}, lineOf).join('\n'))
+  await fill(6800)
+  await visit(server, {}, async page => {
+    await says(page, 'Low memory')
+    await shows(page, 'keys', / 8\d % of 8(\.0)? MiB of memory$/)
+    await fill(8200)
+    await says(page, 'Memory full')
+    assert.equal(await page.getByRole('meter').evaluate(meter => meter.value), 100)
+  })
+  await server.kill()
 })
 
 await check('overview: a full disk', async () => {

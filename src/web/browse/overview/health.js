@@ -8,6 +8,9 @@
 // Polls are more frequent. So older figures are from before the overview was hidden.
 const FIGURES_FRESH_MS = 15000
 
+// As in the alert AryavarthMemoryFillsUp.
+const MEMORY_WARNING_PERCENT = 80
+
 /** @type {Record<string, string>} what a failed check of /readyz means */
 const CHECK_LABELS = {
   replay: 'Starting',
@@ -48,6 +51,36 @@ function historyFindings({stats, time}) {
 }
 
 /**
+ * How much of their memory the keys take. NaN without a limit.
+ * @param {ServerFigures['stats']} stats
+ */
+const memoryPercent = ({memory_keys_bytes = 0, memory_keys_bytes_max}) =>
+  Math.round((100 * memory_keys_bytes) / (memory_keys_bytes_max || NaN))
+
+/**
+ * @param {ServerFigures} figures
+ * @returns {Finding[]}
+ */
+function memoryFindings({stats}) {
+  const percent = memoryPercent(stats)
+  const label = percent < 100 ? 'Low memory' : 'Memory full'
+  const text =
+    `The keys take ${percent} % of their memory. At 100 %, new keys are refused. ` +
+    'Delete keys, move some to another shard, or raise the memory limit.'
+  const isShort = percent >= MEMORY_WARNING_PERCENT && !stats.cache_bytes
+  return isShort ? [{severity: percent < 100 ? 'warn' : 'bad', label, text}] : []
+}
+
+/** @param {ServerFigures['stats']} stats */
+function memoryGauge(stats) {
+  if (!stats.memory_keys_bytes_max) return []
+  const value = memoryPercent(stats)
+  const colours = stats.cache_bytes ? {} : {optimum: 0, low: MEMORY_WARNING_PERCENT - 1, high: 99}
+  const meter = make('meter', {max: 100, value, ...colours, 'aria-label': 'Memory of the keys'})
+  return [meter, `${value} % of ${sizeText(stats.memory_keys_bytes_max)} of memory`]
+}
+
+/**
  * What is wrong or under way, the worst first.
  * @param {ServerView} view
  * @returns {Finding[]}
@@ -62,7 +95,7 @@ function findingsOf({readiness, cluster, figures, fault}) {
     findings.push({severity: 'warn', label: 'Degraded', text: `The ${warning}.`})
   findings.push(...(cluster ? nodeFindings(cluster) : []), ...shardFindings(figures?.places ?? {}))
   if (figures?.stats.jwt) findings.push(...issuerFindings(figures.stats.jwt))
-  if (figures) findings.push(...historyFindings(figures))
+  if (figures) findings.push(...memoryFindings(figures), ...historyFindings(figures))
   const order = ['bad', 'warn', 'info']
   return findings.sort((a, b) => order.indexOf(a.severity) - order.indexOf(b.severity))
 }
@@ -94,6 +127,7 @@ const tileElement = (id, name, figure, ...details) =>
 function tilesElement({stats, places, time}) {
   const isShard = Object.keys(places).length > 0
   const keys = Math.max(stats.keys - Number(isShard), 0) // The placement map is stored as a key.
+  const keysName = isShard ? 'Keys on this shard' : 'Keys'
   const expiring = `${groupedText(stats.keys_with_expiry)} with a TTL`
   const beside = stats.cache_bytes
     ? `in a cache of ${sizeText(stats.cache_bytes)}`
@@ -105,7 +139,7 @@ function tilesElement({stats, places, time}) {
   return make(
     'dl',
     {className: 'tiles'},
-    tileElement('keys', isShard ? 'Keys on this shard' : 'Keys', groupedText(keys), expiring),
+    tileElement('keys', keysName, groupedText(keys), expiring, ...memoryGauge(stats)),
     tileElement('data', 'Live data', sizeText(stats.live_bytes), beside),
     tileElement('disk', 'On disk', used, `${sizeText(stats.disk_free_bytes)} free`),
     tileElement('history', 'History', reach, 'since ', start)

@@ -60,7 +60,7 @@ async function pollServer() {
   const isOpen = readiness.checks.replay === ''
   const [cluster, stats, places] = await Promise.all([
     'cluster' in readiness.checks ? pollJson('cluster') : undefined,
-    isOpen && pollJson('stats?traffic&history'),
+    isOpen && pollJson('stats?traffic&history&memory'),
     'places' in readiness.checks ? pollJson('places?consistency=stale') : {}
   ])
   Object.assign(serverView, {readiness, cluster})

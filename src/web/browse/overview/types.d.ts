@@ -52,6 +52,8 @@ interface ServerStats {
   index_bytes: number
   history_bytes: number
   history_since: string | null
+  memory_keys_bytes?: number
+  memory_keys_bytes_max?: number
   history_dropped_early?: boolean
   disk_free_bytes: number
   cache_bytes: number
