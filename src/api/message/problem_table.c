@@ -527,6 +527,8 @@ enum ary_status ary_problem_status(enum ary_problem_kind kind)
 	case ARY_PROBLEM_TOO_MANY_REQUESTS:
 	case ARY_PROBLEM_JWKS_UNAVAILABLE:
 	case ARY_PROBLEM_OVERLOADED:
+	case ARY_PROBLEM_SHARD_UNREACHABLE:
+	case ARY_PROBLEM_AWAITING_DATA:
 		return ARY_BUSY;
 	case ARY_PROBLEM_NO_LEADER:
 	case ARY_PROBLEM_LEADER_TOO_OLD:
@@ -537,9 +539,6 @@ enum ary_status ary_problem_status(enum ary_problem_kind kind)
 		return ARY_SHUTDOWN;
 	case ARY_PROBLEM_HISTORY_NOT_RETAINED:
 		return ARY_FORGOTTEN;
-	case ARY_PROBLEM_SHARD_UNREACHABLE:
-	case ARY_PROBLEM_AWAITING_DATA:
-		return ARY_BUSY;
 	case ARY_PROBLEM_NOT_COPIED:
 	case ARY_PROBLEM_KEY_MOVING:
 		return ARY_MOVING;
