@@ -253,8 +253,8 @@ static bool has_room(const struct ary_watchers *watchers)
 	const struct ary_budget *flight_bytes = watchers->options.flight_bytes;
 
 	return ary_budget_used(flight_bytes) == 0 ||
-	       ary_budget_fits(flight_bytes,
-			       ary_min_u64(ARY_RECORD_LINE_BYTES_MAX, flight_bytes->max / 4));
+	       ary_budget_fits(flight_bytes, ary_min_u64(ARY_RECORD_LINE_BYTES_MAX,
+							 ary_budget_max(flight_bytes) / 4));
 }
 
 /* Returns the last seq that WATCHER may read from the log. A watcher that will switch to the shared

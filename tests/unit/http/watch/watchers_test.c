@@ -296,6 +296,7 @@ static void start(struct fixture *fixture)
 	store_test_open(&fixture->store);
 	ary_budget_init(&fixture->slots, CLIENTS * 16);
 	ary_budget_init(&fixture->flight_bytes, UINT64_C(1) << 30);
+	ary_budget_follow(&fixture->flight_bytes, ARY_MEMORY_BODIES, 1);
 	assert_int_equal(ary_watchers_start(&options, &fixture->watchers, NULL), ARY_OK);
 }
 
@@ -318,9 +319,12 @@ static void run_at_random(void)
 		fixture->clients[i].prefix = prefixes[(size_t)i % 4];
 		enter(fixture, &fixture->clients[i]);
 	}
+	/* Other requests hold some bytes all the time. */
+	ary_budget_charge(&fixture->flight_bytes, 4 << 20);
 	for (int i = 0; i < STEPS; i++)
 		step(fixture);
 	catch_up(fixture);
+	ary_budget_give(&fixture->flight_bytes, 4 << 20);
 	for (int i = 0; i < CLIENTS; i++)
 		leave(&fixture->clients[i]);
 	stop(fixture);
@@ -521,8 +525,7 @@ TEST(state_at_each_mark_is_exact)
 
 TEST(state_is_exact_while_memory_is_short)
 {
-	ary_memory_set_limit(64 << 20, 0);
-	(void)ary_memory_set_index_bytes(33 << 20);
+	ary_memory_set_limit(16 << 20, 0);
 	run_at_random();
 	ary_memory_set_limit(0, 0);
 }
