@@ -54,6 +54,7 @@ struct ary_upstream_transfer {
 	struct ary_upstream_socket client;
 	bool has_client_left; /* in this turn; the client may only have half-closed */
 	bool has_started;
+	bool has_bundle;		    /* `handle` counts in `loop->bundles` */
 	bool has_slot;			    /* `handle` counts in `loop->slots` */
 	struct ary_upstream_handle *handle; /* NULL: the transfer has not started, or has ended */
 	uint64_t ca_version;		    /* the loop's, when the transfer got `handle` */
@@ -96,7 +97,9 @@ struct ary_upstream_loop {
 	struct ary_pool pool;
 	struct ary_upstream_handle *spare[ARY_UPSTREAM_SPARE_MAX];
 	size_t spare_count;
-	size_t idle_max; /* the most idle connections, and the most spare handles */
+	size_t bundles;	     /* transfers whose connection has a copy of the system's CAs */
+	bool has_had_bundle; /* idle connections may have such a copy */
+	size_t idle_max;     /* the most idle connections, and the most spare handles */
 	LIST_HEAD(ary_transfer_list, ary_upstream_transfer) transfers;
 	struct ary_upstream_transfer *touched; /* transfers with activity in this iteration */
 	uint64_t now_ms;

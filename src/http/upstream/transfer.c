@@ -27,6 +27,8 @@ enum {
 	CONNECTIONS_MAX = 256,
 	/* The cap of connections allows one idle connection for each of so many bytes. */
 	CAP_BYTES_PER_IDLE = 512 * 1024,
+	/* libcurl parses the system's CAs for each connection, into about this much memory. */
+	BUNDLE_BYTES = 1024 * 1024,
 	CONNECT_MS = 5000,
 	/* Do not reuse a keep-alive connection that was idle for longer: the other shard may have
 	 * closed it. */
@@ -321,10 +323,23 @@ static bool set_url(struct ary_upstream_handle *handle, const struct ary_buf *ur
 	       ary_buf_append(&handle->url, ary_buf_view(url));
 }
 
+/* Whether the cap allows TRANSFER a copy of the system's CAs. Watches leave some to requests. */
+static bool has_room_for_bundle(const struct ary_upstream_transfer *transfer)
+{
+	uint64_t max = ary_memory_cap(ARY_MEMORY_CONNECTIONS) / BUNDLE_BYTES;
+
+	return transfer->loop->bundles < (transfer->request.is_endless ? max - max / 3 : max);
+}
+
 bool ary_upstream_transfer_start(struct ary_upstream_transfer *transfer)
 {
 	const struct ary_upstream_request *request = &transfer->request;
 	struct ary_upstream_loop *loop = transfer->loop;
+
+	transfer->has_bundle = loop->ca.size == 0 &&
+			       ary_trust_is_needed((const char *)request->url.data);
+	if (transfer->has_bundle && !has_room_for_bundle(transfer))
+		return false;
 	struct ary_upstream_handle *handle =
 		loop->spare_count > 0 ? loop->spare[--loop->spare_count] : create_handle(loop);
 
@@ -332,6 +347,8 @@ bool ary_upstream_transfer_start(struct ary_upstream_transfer *transfer)
 	transfer->ca_version = loop->ca_version;
 	if (handle == NULL)
 		return false;
+	loop->bundles += transfer->has_bundle;
+	loop->has_had_bundle = loop->has_had_bundle || transfer->has_bundle;
 	transfer->has_slot = ary_budget_max(loop->slots) < loop->slots->max;
 	if (transfer->has_slot)
 		ary_budget_charge(loop->slots, 1);
@@ -359,6 +376,7 @@ static void remove_handle(struct ary_upstream_transfer *transfer)
 	struct ary_upstream_handle *handle = transfer->handle;
 
 	curl_multi_remove_handle(loop->multi, handle->curl);
+	loop->bundles -= transfer->has_bundle;
 	ary_budget_give(loop->slots, transfer->has_slot);
 	handle->transfer = NULL;
 	if (is_reusable(transfer) && loop->spare_count < ARY_UPSTREAM_SPARE_MAX)
@@ -451,9 +469,9 @@ void ary_upstream_open_curl(struct ary_upstream_loop *loop)
 /* Limits the idle connections and the spare handles. */
 static void fit_memory(struct ary_upstream_loop *loop)
 {
+	uint64_t each = loop->has_had_bundle ? 2 * BUNDLE_BYTES : CAP_BYTES_PER_IDLE;
 	size_t max = (size_t)ary_min_u64(CONNECTIONS_MAX,
-					 ary_memory_default_cap(ARY_MEMORY_CONNECTIONS) /
-						 CAP_BYTES_PER_IDLE);
+					 ary_memory_default_cap(ARY_MEMORY_CONNECTIONS) / each);
 
 	if (max != loop->idle_max)
 		curl_multi_setopt(loop->multi, CURLMOPT_MAXCONNECTS, (long)max);
