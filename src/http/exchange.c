@@ -93,14 +93,16 @@ static void destroy(struct exchange *exchange)
 }
 
 /* Call when the connection has ended. Frees EXCHANGE (NULL is fine), unless its reply is still
- * pending. Such an exchange keeps its connection slot, so the limit bounds exchanges too. */
+ * pending. Such an exchange is an orphan (http/accept/slots.h). */
 static void disconnect(struct exchange *exchange)
 {
 	if (exchange == NULL)
 		return;
 	ary_deadline_clear(&exchange->shared->deadlines, &exchange->deadline);
 	exchange->is_gone = ary_waiters_abandon(&exchange->shared->waiters, &exchange->waiter);
-	if (!exchange->is_gone)
+	if (exchange->is_gone)
+		ary_slot_orphan(exchange->shared->slots.all, &exchange->slot);
+	else
 		destroy(exchange);
 }
 
@@ -229,14 +231,13 @@ static void await_key(struct ary_call *call)
 static enum MHD_Result park(struct exchange *exchange, enum state state)
 {
 	struct ary_call *call = &exchange->request->call;
-	bool briefly = state == STATE_PARKED && call->is_brief &&
-		       exchange->shared->library.is_tested;
 
+	exchange->waiter.may_orphan = state == STATE_PARKED && call->is_brief;
 	exchange->state = state;
 	ary_deadline_clear(&exchange->shared->deadlines, &exchange->deadline);
 	call->wake = wake;
 	ary_waiters_add(&exchange->shared->waiters, &exchange->waiter, exchange->connection,
-			briefly);
+			exchange->waiter.may_orphan && exchange->shared->library.is_tested);
 	ary_api_launch(exchange->shared->api, call);
 	return MHD_YES;
 }
@@ -396,7 +397,6 @@ static enum MHD_Result handle_head(struct exchange *exchange, const char *method
 {
 	struct ary_request_framing framing;
 	struct ary_request_error error;
-	struct ary_request_layout layout;
 	struct ary_http_request *request = exchange->request;
 	struct ary_call *call;
 
@@ -412,7 +412,8 @@ static enum MHD_Result handle_head(struct exchange *exchange, const char *method
 	call->await_key = exchange->shared->watchers != NULL ? await_key : NULL;
 	request->has_call = true;
 	request->accepts_chunked = strcmp(version, MHD_HTTP_VERSION_1_0) != 0;
-	call->is_over_limit = exchange->slot.state == ARY_SLOT_NONE;
+	call->is_over_limit =
+		!ary_slot_admits(exchange->shared->slots.all, &exchange->slot, method);
 	call->is_for_probes = exchange->shared->is_for_probes;
 	call->request.method = ary_bytes_of(method);
 	call->request.target = ary_buf_view(&request->target);
@@ -423,8 +424,8 @@ static enum MHD_Result handle_head(struct exchange *exchange, const char *method
 		ary_api_refuse_body(exchange->shared->api, call, ARY_NO_MEMORY);
 		return reply_early(exchange);
 	}
-	layout = (struct ary_request_layout){&call->request, request->target_start,
-					     ary_bytes_of(version)};
+	struct ary_request_layout layout = {&call->request, request->target_start,
+					    ary_bytes_of(version)};
 	if (ary_request_check(&call->request, layout.version, &framing, &error) &&
 	    (exchange->shared->library.is_strict || ary_request_check_layout(&layout, &error))) {
 		ary_http_request_accept_head(request, &framing);
@@ -550,7 +551,6 @@ enum MHD_Result ary_exchange_on_request(void *context, struct MHD_Connection *co
 {
 	struct exchange *exchange = *request;
 	struct ary_bytes input = {(const uint8_t *)data, *data_size};
-	enum MHD_Result result;
 
 	(void)context;
 	(void)connection;
@@ -558,7 +558,7 @@ enum MHD_Result ary_exchange_on_request(void *context, struct MHD_Connection *co
 	if (exchange == NULL)
 		return MHD_NO;
 	if (!ary_waiters_poll(&exchange->shared->waiters, &exchange->waiter))
-		return MHD_YES;
+		return exchange->waiter.is_dropped ? MHD_NO : MHD_YES;
 	if (exchange->state == STATE_IDLE)
 		return handle_head(exchange, method, version);
 	if (exchange->state == STATE_ADMIT)
@@ -570,7 +570,7 @@ enum MHD_Result ary_exchange_on_request(void *context, struct MHD_Connection *co
 		return MHD_NO;
 	if (input.size == 0)
 		return end_body(exchange);
-	result = handle_body(exchange, &input);
+	enum MHD_Result result = handle_body(exchange, &input);
 	*data_size = input.size;
 	return result;
 }

@@ -129,6 +129,7 @@ static int wait_ms(struct ary_loop *loop)
 
 	least_ms = sooner(least_ms, ary_loop_slots_wait_ms(&loop->exchanges.slots, now_ms));
 	least_ms = sooner(least_ms, (int64_t)(loop->fit_ms - now_ms));
+	least_ms = sooner(least_ms, ary_waiters_check_ms(&loop->exchanges.waiters, now_ms));
 	if (MHD_get_timeout(loop->daemon, &library_ms) == MHD_YES) {
 		library_ms = ary_waiters_wait_ms(&loop->exchanges.waiters, library_ms);
 		least_ms = sooner(least_ms, library_ms < INT_MAX ? (int64_t)library_ms : INT_MAX);
@@ -208,6 +209,10 @@ static void turn(struct ary_loop *loop, int wait_ms)
 	take_connections(loop);
 	ary_deadlines_expire(&exchanges->deadlines, exchanges->now_ms);
 	ary_waiters_resume(&exchanges->waiters);
+	if (exchanges->now_ms >= exchanges->waiters.check_due_ms)
+		ary_waiters_drop_gone(&exchanges->waiters,
+				      ary_slots_are_half_used(exchanges->slots.all),
+				      exchanges->now_ms);
 	ary_consistency_begin_batch();
 	ARY_CHECK(MHD_run(loop->daemon) == MHD_YES);
 	ary_consistency_end_batch(exchanges->api);

@@ -2,6 +2,8 @@
 #include "http/suspend.h"
 
 #include "base/check.h"
+#include "base/number.h"
+#include "net/socket.h"
 
 /* A waiting request is polled in at most this many iterations of the loop, and then suspended. One
  * poll costs about a hundredth of a suspension, so polling is cheaper up to this limit. Most
@@ -13,6 +15,9 @@ enum { TURNS_MAX = 64 };
  * while a request head arrives in several packets. That work must not wait until the next reply is
  * ready. */
 enum { HELD_POLL_MS = 1 };
+
+/* The time between two checks for clients that have left. */
+enum { CHECK_MS = 250 };
 
 void ary_waiters_init(struct ary_waiters *waiters, struct ary_wake *wake,
 		      void (*on_orphan)(struct ary_waiter *waiter))
@@ -33,7 +38,7 @@ void ary_waiters_release(struct ary_waiters *waiters)
  * an abort, and drops the reply. But if the connection has its own timeout, libmicrohttpd asks for
  * the reply first. So until the reply is ready, the connection gets a timeout that never
  * expires. */
-static void suspend(struct ary_waiter *waiter)
+static void suspend(struct ary_waiters *waiters, struct ary_waiter *waiter)
 {
 	static const unsigned WEEK_SECONDS = 7 * 24 * 3600;
 
@@ -42,6 +47,16 @@ static void suspend(struct ary_waiter *waiter)
 	(void)MHD_set_connection_option(waiter->connection, MHD_CONNECTION_OPTION_TIMEOUT,
 					WEEK_SECONDS);
 	MHD_suspend_connection(waiter->connection);
+	waiter->was_at_eof = false;
+	if (waiter->may_orphan)
+		LIST_INSERT_HEAD(&waiters->overdue, waiter, overdue_link);
+}
+
+static void end_suspension(struct ary_waiter *waiter, enum ary_waiter_state state)
+{
+	waiter->state = state;
+	if (waiter->may_orphan)
+		LIST_REMOVE(waiter, overdue_link);
 }
 
 void ary_waiters_add(struct ary_waiters *waiters, struct ary_waiter *waiter,
@@ -56,13 +71,15 @@ void ary_waiters_add(struct ary_waiters *waiters, struct ary_waiter *waiter,
 		waiters->held++;
 		return;
 	}
-	suspend(waiter);
+	suspend(waiters, waiter);
 }
 
 static void set_free(struct ary_waiters *waiters, struct ary_waiter *waiter)
 {
 	waiter->state = ARY_WAITER_FREE;
 	waiter->has_timeout = false;
+	waiter->may_orphan = false;
+	waiter->is_dropped = false;
 	waiters->count--;
 }
 
@@ -72,7 +89,7 @@ bool ary_waiters_poll(struct ary_waiters *waiters, struct ary_waiter *waiter)
 	case ARY_WAITER_HELD:
 		if (waiters->turns - waiter->turn >= TURNS_MAX) {
 			waiters->held--;
-			suspend(waiter);
+			suspend(waiters, waiter);
 		}
 		return false;
 	case ARY_WAITER_READY:
@@ -95,7 +112,7 @@ bool ary_waiters_abandon(struct ary_waiters *waiters, struct ary_waiter *waiter)
 		waiter->state = ARY_WAITER_ORPHANED;
 		return true;
 	case ARY_WAITER_SUSPENDED: /* not expected: a suspended connection does not end */
-		waiter->state = ARY_WAITER_ORPHANED;
+		end_suspension(waiter, ARY_WAITER_ORPHANED);
 		return true;
 	case ARY_WAITER_ORPHANED:
 		return true;
@@ -137,7 +154,7 @@ static void resume(struct ary_waiters *waiters, struct ary_waiter *waiter)
 		break;
 	default:
 		ARY_CHECK(waiter->state == ARY_WAITER_SUSPENDED);
-		waiter->state = ARY_WAITER_READY;
+		end_suspension(waiter, ARY_WAITER_READY);
 		MHD_resume_connection(waiter->connection);
 		break;
 	}
@@ -161,6 +178,44 @@ void ary_waiters_resume(struct ary_waiters *waiters)
 
 		resume(waiters, waiter);
 		waiter = next;
+	}
+}
+
+/* ---- Clients that have left ---- */
+
+int64_t ary_waiters_check_ms(const struct ary_waiters *waiters, uint64_t now_ms)
+{
+	return LIST_EMPTY(&waiters->overdue) ? -1
+					     : (int64_t)ary_less_u64(waiters->check_due_ms, now_ms);
+}
+
+static void drop_if_gone(struct ary_waiters *waiters, struct ary_waiter *waiter)
+{
+	const union MHD_ConnectionInfo *info =
+		MHD_get_connection_info(waiter->connection, MHD_CONNECTION_INFO_CONNECTION_FD);
+
+	if (!waiter->was_at_eof) {
+		waiter->was_at_eof = info != NULL && ary_net_is_at_eof(info->connect_fd);
+		return;
+	}
+	end_suspension(waiter, ARY_WAITER_HELD);
+	waiter->is_dropped = true;
+	waiter->turn = waiters->turns;
+	waiters->held++;
+	MHD_resume_connection(waiter->connection);
+	ary_waiters_note_work(waiters);
+}
+
+void ary_waiters_drop_gone(struct ary_waiters *waiters, bool needs_slots, uint64_t now_ms)
+{
+	struct ary_waiter *next = needs_slots ? LIST_FIRST(&waiters->overdue) : NULL;
+
+	waiters->check_due_ms = now_ms + CHECK_MS;
+	while (next != NULL) {
+		struct ary_waiter *waiter = next;
+
+		next = LIST_NEXT(waiter, overdue_link);
+		drop_if_gone(waiters, waiter);
 	}
 }
 

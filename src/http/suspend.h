@@ -16,7 +16,8 @@
  *
  * A suspended connection does not end when its client disconnects. A held connection may end. Its
  * waiter is then orphaned (ARY_WAITER_ORPHANED), and must live until the reply is ready. This also
- * applies to a request that was held first and suspended later.
+ * applies to a request that was held first and suspended later. If the reply is long overdue, as
+ * on a hung disk, ary_waiters_drop_gone ends the connections whose clients have left.
  * Threads: the loop's, except for ary_waiters_wake.
  * Limits: in each turn that resumes a connection, libmicrohttpd walks over all suspended
  * connections of the loop, such as long polls. */
@@ -46,6 +47,10 @@ struct ary_waiter {
 	uint64_t turn; /* the event loop iteration in which the waiter entered the state HELD */
 	enum ary_waiter_state state;
 	bool has_timeout; /* a libmicrohttpd timeout was set when the connection was suspended */
+	bool may_orphan;  /* set by the owner before each wait: the connection may end meanwhile */
+	LIST_ENTRY(ary_waiter) overdue_link; /* while SUSPENDED, if `may_orphan` */
+	bool was_at_eof;		     /* the last check found that the client had closed */
+	bool is_dropped; /* the owner must close the connection instead of waiting on */
 };
 
 struct ary_waiters {
@@ -57,6 +62,8 @@ struct ary_waiters {
 	unsigned runs_due; /* how many more calls of MHD_run may have work to do */
 	/* The loop must not sleep, because the next MHD_run has a connection to free. */
 	bool must_reap;
+	LIST_HEAD(ary_overdue_list, ary_waiter) overdue;
+	uint64_t check_due_ms; /* when `overdue` is next checked for clients that have left */
 	struct ary_mutex lock; /* guards `ready` and `is_waiting` */
 	/* FIFO of waiters whose replies are ready */
 	STAILQ_HEAD(ary_waiter_list, ary_waiter) ready;
@@ -119,6 +126,14 @@ bool ary_waiters_may_wait(struct ary_waiters *waiters);
 /* Resumes the requests whose replies are ready. The loop calls this before it runs
  * libmicrohttpd. */
 void ary_waiters_resume(struct ary_waiters *waiters);
+
+/* Milliseconds from NOW_MS until ary_waiters_drop_gone is due; -1: it has nothing to check. */
+int64_t ary_waiters_check_ms(const struct ary_waiters *waiters, uint64_t now_ms);
+
+/* If NEEDS_SLOTS, sets `is_dropped` in the suspended waiters with `may_orphan` whose sockets two
+ * checks have found at EOF, and lets libmicrohttpd poll them. A client that has only half-closed
+ * looks the same, so connections are dropped only while their slots are needed. */
+void ary_waiters_drop_gone(struct ary_waiters *waiters, bool needs_slots, uint64_t now_ms);
 
 /* Waits until no other thread is still inside ary_waiters_wake, so that WAITERS can be freed. No
  * waiter may be in use, now or later. */

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include "http/accept/slots.h"
 
+#include <string.h>
+
 #include "base/number.h"
 #include "net/socket.h"
 
@@ -8,6 +10,7 @@ void ary_slots_init(struct ary_slots *slots, uint64_t max)
 {
 	ary_budget_init(&slots->used, max);
 	atomic_init(&slots->crowded_above, UINT64_MAX);
+	atomic_init(&slots->orphans, 0);
 	ary_mutex_init(&slots->lock);
 	TAILQ_INIT(&slots->evictable);
 }
@@ -15,6 +18,11 @@ void ary_slots_init(struct ary_slots *slots, uint64_t max)
 void ary_slots_release(struct ary_slots *slots)
 {
 	ary_mutex_release(&slots->lock);
+}
+
+bool ary_slots_are_half_used(const struct ary_slots *slots)
+{
+	return ary_budget_used(&slots->used) > ary_budget_max(&slots->used) / 2;
 }
 
 void ary_loop_slots_init(struct ary_loop_slots *slots, struct ary_slots *all)
@@ -130,10 +138,32 @@ void ary_slot_idle(struct ary_loop_slots *slots, struct ary_slot *slot, uint64_t
 	TAILQ_INSERT_TAIL(&slots->idle, slot, link);
 }
 
+bool ary_slot_admits(const struct ary_slots *all, const struct ary_slot *slot, const char *method)
+{
+	uint64_t orphans = atomic_load(&all->orphans);
+
+	if (slot->state == ARY_SLOT_NONE)
+		return false;
+	return orphans == 0 || orphans < ary_budget_max(&all->used) || strcmp(method, "GET") == 0 ||
+	       strcmp(method, "HEAD") == 0;
+}
+
+void ary_slot_orphan(struct ary_slots *all, struct ary_slot *slot)
+{
+	if (slot->state != ARY_SLOT_BUSY ||
+	    atomic_load(&all->orphans) / 2 >= ary_budget_max(&all->used))
+		return;
+	atomic_fetch_add(&all->orphans, 1);
+	ary_budget_give(&all->used, 1);
+	slot->state = ARY_SLOT_ORPHAN;
+}
+
 void ary_slot_release(struct ary_loop_slots *slots, struct ary_slot *slot)
 {
 	dequeue(slots, slot);
 	if (slot->state == ARY_SLOT_BUSY)
 		ary_budget_give(&slots->all->used, 1);
+	if (slot->state == ARY_SLOT_ORPHAN)
+		atomic_fetch_sub(&slots->all->orphans, 1);
 	slot->state = ARY_SLOT_NONE;
 }

@@ -9,6 +9,10 @@
  * quarters are in use. Then each response closes its connection, and idle connections are evicted
  * before a newcomer asks. This also brings the connections down to a limit that has shrunk.
  *
+ * An orphan is a request that still waits, perhaps for a hung disk, after its connection has ended.
+ * It has no slot, but takes memory. So with as many orphans as slots, new writes are refused. With
+ * twice as many, further orphans keep their slots.
+ *
  * Each loop queues its idle connections without a lock. Only those that stay idle move on to the
  * queue that all loops share, so a busy connection takes no lock. Every step costs O(1).
  * Threads: a slot and its `struct ary_loop_slots` belong to one loop. */
@@ -29,6 +33,7 @@ enum ary_slot_state {
 	ARY_SLOT_BUSY,	    /* it has a request */
 	ARY_SLOT_IDLE,	    /* it is in its loop's queue */
 	ARY_SLOT_EVICTABLE, /* it is in the shared queue, unless `is_evicted` */
+	ARY_SLOT_ORPHAN,    /* it has ended, and its request counts in `orphans` instead */
 };
 
 /* One connection's slot, embedded in the connection's own struct. Starts all zero, but for `fd`. */
@@ -47,6 +52,7 @@ struct ary_slots {
 	struct ary_budget used;
 	/* The slots are crowded if more than this many are in use. UINT64_MAX: never. */
 	_Atomic uint64_t crowded_above;
+	_Atomic uint64_t orphans;
 	struct ary_mutex lock; /* guards `evictable` */
 	struct ary_slot_queue evictable;
 };
@@ -75,6 +81,9 @@ static inline bool ary_slots_are_crowded(const struct ary_slots *slots)
  * limit them. Threads: any. */
 uint64_t ary_slots_accepted_max(const struct ary_slots *slots);
 
+/* Whether more than half of the slots are in use. */
+bool ary_slots_are_half_used(const struct ary_slots *slots);
+
 /* Borrows ALL. */
 void ary_loop_slots_init(struct ary_loop_slots *slots, struct ary_slots *all);
 
@@ -98,6 +107,12 @@ ARY_MUST_CHECK bool ary_slot_resume(struct ary_loop_slots *slots, struct ary_slo
 /* Call when a request has ended, or only waits for the rest of a refused body. The connection is
  * idle from NOW_MS. */
 void ary_slot_idle(struct ary_loop_slots *slots, struct ary_slot *slot, uint64_t now_ms);
+
+/* Whether a request with METHOD is within the limits on the connection of SLOT. */
+bool ary_slot_admits(const struct ary_slots *all, const struct ary_slot *slot, const char *method);
+
+/* Call when the connection has ended, but its request still waits. ary_slot_release must follow. */
+void ary_slot_orphan(struct ary_slots *all, struct ary_slot *slot);
 
 /* Frees SLOT, if its connection has one. */
 void ary_slot_release(struct ary_loop_slots *slots, struct ary_slot *slot);

@@ -211,8 +211,9 @@ TEST_TWICE(a_half_closed_client_learns_the_result_of_a_long_write)
 	int fd = put(fixture, PUT_OF("long", ""));
 
 	assert_int_equal(shutdown(fd, SHUT_WR), 0);
+	/* Long enough for several checks for clients that have left. */
 	for (unsigned i = 0; i < 100; i++)
-		ary_loop_turn(fixture->service.loop, 1);
+		ary_loop_turn(fixture->service.loop, i < 96 ? 1 : 250);
 	release(fixture);
 	expect(fixture, fd, "HTTP/1.1 201 ", reply);
 	close(fd);
@@ -292,6 +293,53 @@ TEST_TWICE(a_removal_whose_client_has_gone_is_carried_out)
 	while (!ary_wait_group_wait(&fixture->service.flight, 0))
 		turn(fixture);
 	expect_get(fixture, GET_OF("blocker"), "HTTP/1.1 404 ");
+}
+
+/* Unlike a close of this socket pair, a half-close looks like the close of a TCP client. */
+static int put_and_leave(struct fixture *fixture)
+{
+	int fd = put(fixture, PUT_OF("left", ""));
+
+	assert_int_equal(shutdown(fd, SHUT_WR), 0);
+	return fd;
+}
+
+static void await_close(struct fixture *fixture, int fd)
+{
+	uint64_t end_ms = ary_monotonic_ms(ary_env_posix()) + SERVICE_TIMEOUT_MS;
+	char byte;
+
+	while (recv(fd, &byte, 1, 0) != 0) {
+		assert_true(ary_monotonic_ms(ary_env_posix()) < end_ms);
+		turn(fixture);
+	}
+	close(fd);
+	turn(fixture);
+}
+
+/* Two writers stay, so with a third, more than half of the four slots are in use. */
+TEST_TWICE(writers_that_have_left_yield_their_slots_and_are_bounded)
+{
+	struct fixture *fixture = *state;
+	char reply[REPLY_BYTES];
+	const int staying[] = {put(fixture, PUT_OF("a", "")), put(fixture, PUT_OF("b", ""))};
+
+	for (unsigned i = 0; i < 2; i++) {
+		int first = put_and_leave(fixture);
+
+		await_close(fixture, put_and_leave(fixture));
+		await_close(fixture, first);
+	}
+	expect_get(fixture, GET_OF("left"), "HTTP/1.1 404 ");
+	expect_get(fixture, PUT_OF("more", ""), "HTTP/1.1 503 ");
+	release(fixture);
+	for (unsigned i = 0; i < 2; i++) {
+		expect(fixture, staying[i], "HTTP/1.1 201 ", reply);
+		close(staying[i]);
+	}
+	while (!ary_wait_group_wait(&fixture->service.flight, 0))
+		turn(fixture);
+	expect_get(fixture, PUT_OF("left", ""), "HTTP/1.1 204 ");
 }
 
 static uint64_t count_keys(struct fixture *fixture)
