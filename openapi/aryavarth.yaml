@@ -7631,6 +7631,9 @@ components:
         before `100 Continue`. A body longer than 1 MiB needs room for one MiB, and all such bodies together can use
         half of `--flight-bytes-max`.
 
+        `read-only` also concerns every write while the disk hangs: a write or fsync of the log has not returned for 20
+        seconds. `/readyz` fails meanwhile. Both end as soon as the disk responds.
+
         `too-many-connections` closes the connection. Health probes are answered on such a connection before it is
         closed.
 

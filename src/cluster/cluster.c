@@ -109,7 +109,10 @@ void ary_cluster_enqueue(struct ary_cluster *cluster, struct ary_inbound_message
 		ary_inbound_message_free(inbound);
 		return;
 	}
-	if (ary_inbox_put(&cluster->inbox, inbound))
+	if (inbound->message.kind == ARY_RAFT_APPEND_ENTRIES)
+		atomic_store(&cluster->heard_term, inbound->message.term);
+	/* While the disk hangs, nothing empties the inbox. Raft resends what is dropped. */
+	if (!ary_store_is_hung(store) && ary_inbox_put(&cluster->inbox, inbound))
 		ary_replicator_wake(store);
 	else
 		ary_inbound_message_free(inbound);

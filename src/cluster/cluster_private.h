@@ -158,6 +158,8 @@ struct ary_cluster {
 	/* The durable current term, with which this node confirms ReadIndex rounds. It is set
 	 * before any message of that term is sent. */
 	_Atomic uint64_t stored_term;
+	/* The term of the last AppendEntries that has arrived, even if Raft has not seen it yet. */
+	_Atomic uint64_t heard_term;
 	_Atomic(struct ary_store *) store; /* NULL: not open */
 	/* since when a write has been waiting for a quorum; 0: none is waiting */
 	_Atomic uint64_t uncommitted_ms;

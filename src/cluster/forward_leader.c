@@ -200,6 +200,11 @@ static void submit(struct forwarded_write *forwarded, struct ary_store *store)
 	/* The peer already limits how many bytes it sends, so exempt the write from the size limit
 	 * of the store's queue. */
 	first->is_bounded = true;
+	if (ary_store_is_hung(store)) {
+		first->status = ary_fail(&first->error, ARY_READ_ONLY, ARY_HUNG_TEXT);
+		reply(forwarded);
+		return;
+	}
 	if (forwarded->decoded.upload != 0)
 		forwarded->upload = find_upload(forwarded, store);
 	if (forwarded->decoded.upload != 0 && forwarded->upload == NULL) {

@@ -546,6 +546,18 @@ static void report_damage(void *context, const struct ary_error *err)
 	cluster->options.damaged(cluster->options.context, err);
 }
 
+/* Keeps the timeouts of requests running while the commit thread cannot. */
+static void tick_requests(void *context)
+{
+	struct ary_cluster *cluster = context;
+
+	if (ary_cluster_enter(cluster) == NULL)
+		return;
+	ary_forwards_tick(&cluster->forwards, now_ms(cluster));
+	ary_read_index_tick(&cluster->read_index, now_ms(cluster));
+	ary_cluster_leave(cluster);
+}
+
 static void stop(void *context)
 {
 	struct ary_cluster *cluster = context;
@@ -573,5 +585,6 @@ const struct ary_replicator ary_cluster_replicator = {
 	.wait_for_quorum = wait_for_quorum,
 	.upload_closed = end_upload,
 	.damaged = report_damage,
+	.hung = tick_requests,
 	.stop = stop,
 };

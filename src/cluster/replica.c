@@ -72,14 +72,24 @@ static void write_done(struct ary_write *write)
 	ary_wait_group_leave(&replica->writes);
 }
 
+/* Fails with SHUTDOWN, or with READ_ONLY while the disk hangs. */
+static enum ary_status check_gate(const struct ary_replica *replica, struct ary_error *err)
+{
+	if (atomic_load(&replica->closed))
+		return ary_fail(err, ARY_SHUTDOWN, "the server is shutting down");
+	if (ary_store_is_hung(replica->store))
+		return ary_fail(err, ARY_READ_ONLY, ARY_HUNG_TEXT);
+	return ARY_OK;
+}
+
 /* Counts the write as in flight before checking `closed`. So once ary_replica_drain has found no
  * write in flight, none can follow. */
 void ary_replica_propose(struct ary_replica *replica, struct ary_write *write)
 {
 	ary_wait_group_enter(&replica->writes);
-	if (atomic_load(&replica->closed)) {
-		write->status =
-			ary_fail(&write->error, ARY_SHUTDOWN, "the server is shutting down");
+	enum ary_status status = check_gate(replica, &write->error);
+	if (status != ARY_OK) {
+		write->status = status;
 		write->done(write);
 		ary_wait_group_leave(&replica->writes);
 		return;
@@ -95,11 +105,11 @@ void ary_replica_propose(struct ary_replica *replica, struct ary_write *write)
 		ary_store_submit(replica->store, write);
 }
 
-static void refuse_compaction(struct ary_compaction_request *request)
+static void refuse_compaction(struct ary_compaction_request *request, const struct ary_error *err)
 {
 	request->report = (struct ary_compaction_report){.state = ARY_COMPACTION_IDLE};
-	request->report.status =
-		ary_fail(&request->report.error, ARY_SHUTDOWN, "the server is shutting down");
+	request->report.status = err->status;
+	request->report.error = *err;
 	request->done(request);
 }
 
@@ -107,13 +117,14 @@ static void refuse_compaction(struct ary_compaction_request *request)
  * (ary_replica_close_gate) has refused the waiting requests. */
 void ary_replica_compact(struct ary_replica *replica, struct ary_compaction_request *request)
 {
+	struct ary_error err;
 	ary_mutex_lock(&replica->lock);
-	bool open = !replica->closed;
+	bool open = check_gate(replica, &err) == ARY_OK;
 	if (open)
 		ary_store_compact(replica->store, request);
 	ary_mutex_unlock(&replica->lock);
 	if (!open)
-		refuse_compaction(request);
+		refuse_compaction(request, &err);
 }
 
 /* Also fails the requests that wait for a compaction or a history query, because these may take

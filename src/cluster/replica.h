@@ -35,7 +35,8 @@ void ary_replica_read(struct ary_replica *replica, struct ary_read *batch);
 void ary_replica_destroy(struct ary_replica *replica);
 
 /* Proposes WRITE. Borrows it until its `done`. After ary_replica_close_gate, the write fails with
- * SHUTDOWN. Only src/cluster and the store may use the private members of WRITE. */
+ * SHUTDOWN, and while the disk hangs with READ_ONLY. Only src/cluster and the store may use the
+ * private members of WRITE. */
 void ary_replica_propose(struct ary_replica *replica, struct ary_write *write);
 
 /* As ary_store_compact, but REQUEST's `done` must not call the replica. At shutdown,

@@ -284,6 +284,20 @@ static void add_member_locked(struct ary_cluster *cluster, size_t peer,
 	out->count++;
 }
 
+/* Whether the leader in the view may have been deposed. Only the commit thread updates the view,
+ * and it may be waiting for the disk. A hung leader sends no heartbeats, so it keeps its office
+ * only as the single voter. */
+static bool is_view_stale_locked(const struct ary_cluster *cluster, bool is_hung)
+	ARY_REQUIRES(&cluster->lock)
+{
+	const struct ary_view *view = &cluster->view;
+	bool has_successor = atomic_load(&cluster->heard_term) > view->term;
+
+	if (view->is_leader)
+		return has_successor || (is_hung && view->voter_count > 1);
+	return has_successor && is_hung;
+}
+
 void ary_cluster_describe(struct ary_cluster *cluster, struct ary_cluster_state *out)
 {
 	const struct ary_progress *progress = &cluster->progress;
@@ -291,6 +305,7 @@ void ary_cluster_describe(struct ary_cluster *cluster, struct ary_cluster_state 
 	struct ary_store *store = ary_cluster_enter(cluster);
 	enum ary_cluster_stall own = store != NULL ? find_stall(cluster, store, now_ms)
 						   : ARY_STALL_NONE;
+	bool is_hung = store != NULL && ary_store_is_hung(store);
 	size_t member_peers[ARY_MEMBERS_MAX] = {0};
 
 	*out = (struct ary_cluster_state){
@@ -318,6 +333,8 @@ void ary_cluster_describe(struct ary_cluster *cluster, struct ary_cluster_state 
 		member_peers[out->count] = peer;
 		add_member_locked(cluster, peer, out);
 	}
+	if (is_view_stale_locked(cluster, is_hung))
+		out->leader = SIZE_MAX;
 	ary_mutex_unlock(&cluster->lock);
 	for (size_t i = 0; i < out->count; i++)
 		out->members[i].is_connected =

@@ -5,6 +5,31 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "env/disk_calls.h"
+
+static _Thread_local struct ary_disk_calls *published;
+
+void ary_disk_calls_publish(struct ary_disk_calls *calls)
+{
+	published = calls;
+}
+
+void ary_disk_calls_enter(const char *name)
+{
+	if (published != NULL)
+		atomic_store_explicit(&published->name, name, memory_order_relaxed);
+}
+
+enum ary_status ary_disk_calls_leave(enum ary_status status)
+{
+	struct ary_disk_calls *calls = published;
+
+	if (calls != NULL) {
+		atomic_store_explicit(&calls->name, NULL, memory_order_relaxed);
+		atomic_fetch_add(&calls->returned, 1);
+	}
+	return status;
+}
 
 /* Aborts on an invalid file name. That can only be a bug, because names come from the program or
  * from a directory listing, never from the network. */
@@ -16,7 +41,8 @@ static void check_name(const char *name)
 enum ary_status ary_dir_open(struct ary_env *env, const char *path, bool create,
 			     struct ary_dir **out, struct ary_error *err)
 {
-	return env->ops->dir_open(env, path, create, out, err);
+	ary_disk_calls_enter("open");
+	return ary_disk_calls_leave(env->ops->dir_open(env, path, create, out, err));
 }
 
 void ary_dir_close(struct ary_dir *dir)
@@ -28,12 +54,14 @@ void ary_dir_close(struct ary_dir *dir)
 enum ary_status ary_dir_list(struct ary_dir *dir, ary_name_visit visit, void *context,
 			     struct ary_error *err)
 {
-	return dir->env->ops->dir_list(dir, visit, context, err);
+	ary_disk_calls_enter("readdir");
+	return ary_disk_calls_leave(dir->env->ops->dir_list(dir, visit, context, err));
 }
 
 enum ary_status ary_dir_sync(struct ary_dir *dir, struct ary_error *err)
 {
-	return dir->env->ops->dir_sync(dir, err);
+	ary_disk_calls_enter("fsync");
+	return ary_disk_calls_leave(dir->env->ops->dir_sync(dir, err));
 }
 
 enum ary_status ary_dir_sync_if_able(struct ary_dir *dir, struct ary_error *err)
@@ -48,13 +76,15 @@ enum ary_status ary_dir_rename(struct ary_dir *dir, const char *from, const char
 {
 	check_name(from);
 	check_name(to);
-	return dir->env->ops->dir_rename(dir, from, to, err);
+	ary_disk_calls_enter("rename");
+	return ary_disk_calls_leave(dir->env->ops->dir_rename(dir, from, to, err));
 }
 
 enum ary_status ary_dir_unlink(struct ary_dir *dir, const char *name, struct ary_error *err)
 {
 	check_name(name);
-	return dir->env->ops->dir_unlink(dir, name, err);
+	ary_disk_calls_enter("unlink");
+	return ary_disk_calls_leave(dir->env->ops->dir_unlink(dir, name, err));
 }
 
 enum ary_status ary_dir_unlink_if_there(struct ary_dir *dir, const char *name,
@@ -82,36 +112,47 @@ enum ary_status ary_dir_lock_shared(struct ary_dir *dir, const char *name, struc
 enum ary_status ary_dir_space(struct ary_dir *dir, uint64_t *free_bytes_out,
 			      uint64_t *total_bytes_out, struct ary_error *err)
 {
-	return dir->env->ops->dir_space(dir, false, free_bytes_out, total_bytes_out, err);
+	ary_disk_calls_enter("statfs");
+	return ary_disk_calls_leave(
+		dir->env->ops->dir_space(dir, false, free_bytes_out, total_bytes_out, err));
 }
 
 enum ary_status ary_dir_space_exact(struct ary_dir *dir, uint64_t *free_bytes_out,
 				    uint64_t *total_bytes_out, struct ary_error *err)
 {
-	return dir->env->ops->dir_space(dir, true, free_bytes_out, total_bytes_out, err);
+	ary_disk_calls_enter("statfs");
+	return ary_disk_calls_leave(
+		dir->env->ops->dir_space(dir, true, free_bytes_out, total_bytes_out, err));
 }
 
 enum ary_status ary_file_open(struct ary_dir *dir, const char *name, enum ary_open_mode mode,
 			      struct ary_file **out, struct ary_error *err)
 {
 	check_name(name);
-	return dir->env->ops->file_open(dir, name, mode, out, err);
+	ary_disk_calls_enter("open");
+	return ary_disk_calls_leave(dir->env->ops->file_open(dir, name, mode, out, err));
 }
 
 enum ary_status ary_file_close(struct ary_file *file, struct ary_error *err)
 {
-	return file == NULL ? ARY_OK : file->env->ops->file_close(file, err);
+	if (file == NULL)
+		return ARY_OK;
+	ary_disk_calls_enter("close");
+	return ary_disk_calls_leave(file->env->ops->file_close(file, err));
 }
 
 enum ary_status ary_file_size(struct ary_file *file, uint64_t *out, struct ary_error *err)
 {
-	return file->env->ops->file_size(file, out, err);
+	ary_disk_calls_enter("stat");
+	return ary_disk_calls_leave(file->env->ops->file_size(file, out, err));
 }
 
 enum ary_status ary_file_read_at(struct ary_file *file, uint64_t offset, void *data, size_t size,
 				 size_t *read_out, struct ary_error *err)
 {
-	return file->env->ops->file_read_at(file, offset, data, size, read_out, err);
+	ary_disk_calls_enter("read");
+	return ary_disk_calls_leave(
+		file->env->ops->file_read_at(file, offset, data, size, read_out, err));
 }
 
 enum ary_status ary_file_read_cached(struct ary_file *file, uint64_t offset, void *data,
@@ -123,17 +164,21 @@ enum ary_status ary_file_read_cached(struct ary_file *file, uint64_t offset, voi
 enum ary_status ary_file_write_at(struct ary_file *file, uint64_t offset, const void *data,
 				  size_t size, size_t *written_out, struct ary_error *err)
 {
-	return file->env->ops->file_write_at(file, offset, data, size, written_out, err);
+	ary_disk_calls_enter("write");
+	return ary_disk_calls_leave(
+		file->env->ops->file_write_at(file, offset, data, size, written_out, err));
 }
 
 enum ary_status ary_file_truncate(struct ary_file *file, uint64_t size, struct ary_error *err)
 {
-	return file->env->ops->file_truncate(file, size, err);
+	ary_disk_calls_enter("truncate");
+	return ary_disk_calls_leave(file->env->ops->file_truncate(file, size, err));
 }
 
 enum ary_status ary_file_sync(struct ary_file *file, struct ary_error *err)
 {
-	return file->env->ops->file_sync(file, err);
+	ary_disk_calls_enter("fsync");
+	return ary_disk_calls_leave(file->env->ops->file_sync(file, err));
 }
 
 enum ary_status ary_file_write_back(struct ary_file *file, uint64_t offset, size_t size,
@@ -141,7 +186,8 @@ enum ary_status ary_file_write_back(struct ary_file *file, uint64_t offset, size
 {
 	if (offset / ARY_WRITE_BACK_BYTES == (offset + size) / ARY_WRITE_BACK_BYTES)
 		return ARY_OK;
-	return file->env->ops->file_write_back(file, err);
+	ary_disk_calls_enter("write");
+	return ary_disk_calls_leave(file->env->ops->file_write_back(file, err));
 }
 
 enum ary_status ary_file_write_bulk(struct ary_file *file, uint64_t offset, struct ary_bytes bytes,

@@ -37,6 +37,7 @@
 #include "store/recovery/snapshot.h"
 #include "store/space/space.h"
 #include "store/timeline/timeline.h"
+#include "store/watchdog/watchdog.h"
 
 void ary_store_options_default(struct ary_store_options *out)
 {
@@ -117,12 +118,14 @@ static struct ary_store *new_store(const struct ary_store_options *options)
 	store->compactor = ary_compactor_create();
 	ary_cache_create(store);
 	store->updater = ary_updater_create();
+	store->watchdog = ary_watchdog_create();
 	return store;
 }
 
-/* Frees everything that open created. The threads must have ended. */
+/* Frees everything that open created. All threads but the watchdog's must have ended. */
 static void free_store(struct ary_store *store)
 {
+	ary_watchdog_destroy(store->watchdog);
 	ary_updater_destroy(store->updater);
 	ary_history_worker_destroy(store->history);
 	ary_read_pool_release(&store->read_pool);
@@ -210,6 +213,8 @@ static enum ary_status open_store(const struct ary_store_options *options, bool 
 		ary_scrub_start(store);
 		status = ary_compactor_start(store, err);
 	}
+	if (status == ARY_OK)
+		status = ary_watchdog_start(store, err);
 	/* Starting the commit thread must be the last step that can fail in a cluster: once it
 	 * runs, other nodes may use the store. */
 	if (status == ARY_OK)
@@ -280,16 +285,23 @@ enum ary_status ary_store_close(struct ary_store *store, struct ary_error *err)
 	return status;
 }
 
+/* Returns the free disk space; 0: unknown. */
+static uint64_t find_free_bytes(struct ary_store *store)
+{
+	uint64_t free_bytes;
+	uint64_t total_bytes;
+	/* On a network file system, statfs hangs together with the writes. */
+	if (ary_watchdog_suspects(store))
+		return ary_space_reported_bytes(store);
+	return ary_dir_space(store->dir, &free_bytes, &total_bytes, NULL) == ARY_OK ? free_bytes
+										    : 0;
+}
+
 void ary_store_stats(struct ary_store *store, struct ary_stats *out)
 {
 	struct ary_segment_table_sum sum;
 	uint64_t retain_ms = ary_compactor_retain_ms(store, ARY_EFFORT_AUTOMATIC);
 	uint64_t stale_bytes = ary_segment_table_stale_bytes(&store->segments, retain_ms, &sum);
-	uint64_t free_bytes = 0;
-	uint64_t total_bytes;
-	/* If the free space is unknown, report 0. */
-	if (ary_dir_space(store->dir, &free_bytes, &total_bytes, NULL) != ARY_OK)
-		free_bytes = 0;
 	uint64_t keys = ary_index_count(store->index);
 	struct ary_expiry_queue *queue = ary_index_expiry_queue(store->index);
 	uint64_t keys_with_expiry = ary_expiry_queue_count(queue);
@@ -322,7 +334,7 @@ void ary_store_stats(struct ary_store *store, struct ary_stats *out)
 		.compactions_failed = atomic_load(&store->counters.compactions_failed),
 		.compactions_cancelled = atomic_load(&store->counters.compactions_cancelled),
 		.queue_bytes = ary_commit_queue_bytes(store),
-		.disk_free_bytes = free_bytes,
+		.disk_free_bytes = find_free_bytes(store),
 		.disk_reserve_bytes = ary_space_reserve_bytes(store),
 		.recovered_records = store->recovered_records,
 		.recovered_torn_bytes = store->recovered_torn_bytes,

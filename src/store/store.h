@@ -78,6 +78,9 @@ struct ary_store_options {
 	uint64_t disk_reserve_bytes;
 	/* How long writes stall while neither eviction nor compaction makes room for them. */
 	uint64_t stall_ms;
+	/* The disk counts as hung if one call of the commit thread takes this long
+	 * (store/watchdog/watchdog.h). 0: never. */
+	uint64_t hung_ms;
 	/* ---- A store that is a cache (store/cache/cache.h) ---- */
 	/* Values are evicted when the live bytes exceed this size. 0: never. Not with
 	 * `replicator`. */
@@ -576,6 +579,12 @@ void ary_store_stats(struct ary_store *store, struct ary_stats *out);
 /* Returns the histogram of segment fsync durations, borrowed until the store is closed. It keeps
  * being updated. */
 const struct ary_histogram *ary_store_sync_durations(const struct ary_store *store);
+
+#define ARY_HUNG_TEXT "the disk hangs; writes are refused until it responds again"
+
+/* Whether the disk hangs (`hung_ms`). The store is READ_ONLY meanwhile, and a write that is
+ * submitted all the same fails at the watchdog's next check. Never true on the commit thread. */
+bool ary_store_is_hung(const struct ary_store *store);
 
 /* Whether the store accepts writes: OK, or READ_ONLY or NO_SPACE with the reason. Cheap; does not
  * access the disk. */

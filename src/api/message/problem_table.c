@@ -385,7 +385,8 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 	[ARY_PROBLEM_TOO_MANY_CONNECTIONS] = {
 		"too-many-connections", 503, 1, "Too many connections",
 		"The number of connections has reached --connections-max, or what the memory "
-		"limit allows. Beyond that, only health probes are answered.",
+		"limit allows. Beyond that, only health probes are answered. Writes are also "
+		"refused while as many writes still wait whose clients have left.",
 		RETRY},
 	[ARY_PROBLEM_TOO_MANY_WATCHERS] = {
 		"too-many-watchers", 503, 5, "Too many watchers",
@@ -393,8 +394,9 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 		RETRY},
 	[ARY_PROBLEM_READ_ONLY] = {
 		"read-only", 503, 60, "Read-only",
-		"The server accepts no further writes, because a write to the disk failed or "
-		"stored data is damaged. Reads still work.",
+		"The server accepts no writes, because a write to the disk failed or hangs, or "
+		"stored data is damaged. Reads still work. After a hang, writes work again as soon "
+		"as the disk responds.",
 		"Check the disk and the server's log messages. Restart the server after a failed "
 		"write. If data is damaged, the next start would refuse the store, so save the "
 		"data first: 'aryavarth help salvage' says how."},

@@ -18,6 +18,9 @@ enum { PURGE_WAIT_MS = 5000 };
 
 enum { PROGRESS_MS = 200 };
 
+/* Far longer than an fsync takes on a disk that is merely busy. */
+enum { HUNG_MS = 20000 };
+
 void ary_local_options(const struct ary_config *config, struct ary_store_options *out)
 {
 	ary_store_options_default(out);
@@ -32,6 +35,7 @@ void ary_local_options(const struct ary_config *config, struct ary_store_options
 	out->compact_stale_bytes = config->compact_stale_bytes;
 	out->compact_percent = config->compact_percent;
 	out->purge_wait_ms = PURGE_WAIT_MS;
+	out->hung_ms = HUNG_MS;
 	out->compact_bytes_per_second = config->compact_bytes_per_second;
 	out->tombstone_ms = config->tombstone_seconds * 1000;
 	out->merge_bytes_max = config->merge_bytes_max;
@@ -111,6 +115,7 @@ enum ary_exit ary_local_open(const struct ary_config *config, enum ary_local_use
 	options.no_expiry_writes = use == ARY_LOCAL_READ;
 	/* A command exits soon, so skip the scrub (the background verification of segments). */
 	options.scrub = false;
+	options.hung_ms = 0;
 	if (use == ARY_LOCAL_READ || use == ARY_LOCAL_COMPACT)
 		options.compact_stale_bytes = 0;
 	bool tells_creation = options.create && may_surprise(config);

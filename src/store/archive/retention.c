@@ -165,9 +165,18 @@ static uint64_t drop_oldest(struct ary_store *store, uint64_t bytes,
 	return last.seq;
 }
 
+/* Takes `removal_lock` on the commit thread. The holder removes files, so the watchdog must see the
+ * wait as a disk call. */
+static void await_removals(struct ary_store *store) ARY_ACQUIRES(&store->archive->removal_lock)
+{
+	ary_disk_calls_enter("unlink");
+	ary_mutex_lock(&store->archive->removal_lock);
+	(void)ary_disk_calls_leave(ARY_OK);
+}
+
 uint64_t ary_archive_count_bytes(struct ary_store *store)
 {
-	ary_mutex_lock(&store->archive->removal_lock);
+	await_removals(store);
 	ary_archive_table_lock(store);
 	uint64_t bytes = atomic_load(&store->archived_bytes);
 	bool was_swept = store->archive->was_swept;
@@ -183,7 +192,7 @@ bool ary_archive_yield(struct ary_store *store, uint64_t bytes)
 {
 	struct ary_error err;
 	struct sweep sweep = {.err = &err};
-	ary_mutex_lock(&store->archive->removal_lock);
+	await_removals(store);
 	sweep.seq_max = drop_oldest(store, bytes, ARY_EARLY_DROP_FREE_SPACE);
 	if (sweep.seq_max > 0 &&
 	    (ary_archive_dir(store, false, &sweep.dir, &err) != ARY_OK ||

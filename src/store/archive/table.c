@@ -25,13 +25,12 @@ enum ary_status ary_archive_dir_open(struct ary_env *env, const char *path, bool
 	return status;
 }
 
-static enum ary_status open_dir_locked(struct ary_store *store, bool create, struct ary_error *err)
-	ARY_REQUIRES(&store->archive->lock)
+static enum ary_status open_dir_locked(struct ary_store *store) ARY_REQUIRES(&store->archive->lock)
 {
 	struct ary_dir **dir = &store->archive->dir;
 	if (*dir != NULL)
 		return ARY_OK;
-	return ary_archive_dir_open(store->options.env, store->options.path, create, dir, err);
+	return ary_archive_dir_open(store->options.env, store->options.path, false, dir, NULL);
 }
 
 /* ---- The entries of the table ---- */
@@ -202,7 +201,7 @@ static void load_locked(struct ary_store *store) ARY_REQUIRES(&store->archive->l
 	struct ary_archive_ref missing = {.seq = 0};
 	while (next.seq > table->since) {
 		struct ary_archive_entry entry = {.ref = next};
-		enum ary_status status = open_dir_locked(store, false, NULL);
+		enum ary_status status = open_dir_locked(store);
 		if (status == ARY_OK)
 			status = read_entry(table->dir, &entry, &next);
 		/* A missing file is not reported: an earlier process may have removed it when it
@@ -340,8 +339,22 @@ enum ary_status ary_archive_dir(struct ary_store *store, bool create, struct ary
 				struct ary_error *err)
 {
 	ary_archive_table_lock(store);
-	enum ary_status status = open_dir_locked(store, create, err);
+	struct ary_dir *dir = store->archive->dir;
+	ary_mutex_unlock(&store->archive->lock);
+	*out = dir;
+	if (dir != NULL)
+		return ARY_OK;
+	/* Without the lock: creating the folder waits for the disk, and the statistics must not. */
+	enum ary_status status =
+		ary_archive_dir_open(store->options.env, store->options.path, create, &dir, err);
+	if (status != ARY_OK)
+		return status;
+	ary_archive_table_lock(store);
+	if (store->archive->dir == NULL)
+		store->archive->dir = dir;
 	*out = store->archive->dir;
 	ary_mutex_unlock(&store->archive->lock);
-	return status;
+	if (*out != dir)
+		ary_dir_close(dir);
+	return ARY_OK;
 }

@@ -38,6 +38,10 @@ ARY_MUST_CHECK enum ary_status ary_cache_start(struct ary_store *store, struct a
  * this before it waits for its last writes. May be called again. */
 void ary_cache_stop(struct ary_store *store);
 
+/* Admits the waiting writes that store no value, whatever the room. Answers the other waiting
+ * writes with ERR; they go on waiting if ERR is NULL. STORE must be a cache. */
+void ary_cache_flush(struct ary_store *store, const struct ary_error *err);
+
 /* Fills the fields of OUT that describe a cache. */
 void ary_cache_stats(struct ary_store *store, struct ary_stats *out);
 

@@ -50,10 +50,6 @@ void ary_cache_measure_locked(struct ary_store *store) ARY_REQUIRES(&store->cach
 /* Whether a write waits for eviction or compaction. */
 bool ary_cache_lacks_room_locked(const struct ary_store *store) ARY_REQUIRES(&store->cache->lock);
 
-/* Admits the waiting writes that store no value, whatever the room. Answers the other waiting
- * writes with ERR; they go on waiting if ERR is NULL. */
-void ary_cache_flush(struct ary_store *store, const struct ary_error *err);
-
 /* ---- evictor.c ---- */
 
 /* The function of the thread `evictor`. CONTEXT is the store. */

@@ -36,7 +36,7 @@ struct evictor {
 	struct ary_store *store;
 	struct ary_hand *hand;
 	struct removal removals[REMOVALS_MAX];
-	size_t pending;		/* how many removals have no result yet */
+	_Atomic size_t pending; /* how many removals have no result yet */
 	struct ary_latch latch; /* opens when `pending` falls to 0 */
 	uint64_t disk_due_ms;
 	uint64_t evict_due_ms; /* no eviction is tried before this time */
@@ -77,7 +77,7 @@ void ary_cache_measure_disk(struct ary_store *store)
 
 /* ---- Evicting ---- */
 
-/* Runs on the commit thread, which alone changes `pending` while removals are queued. */
+/* Runs on the commit thread, or on the watchdog's. */
 static void removal_done(struct ary_write *write)
 {
 	struct evictor *evictor = write->context;

@@ -34,6 +34,7 @@
  * READ_ONLY            an earlier write or fsync failed, and not for lack of space. The store
  *                      accepts no more writes until it is reopened, because a failed fsync must not
  *                      be retried: the kernel may have dropped the data, and would report success.
+ *                      Or before step 2: the disk hangs (store/watchdog/watchdog.h).
  *
  * A write that fails changes nothing, except that an UNCERTAIN write may turn out to be stored. If
  * one write of a batch fails, the whole batch fails, and the rest of its group goes on. If a whole
@@ -55,6 +56,7 @@
 #include "store/commit/group.h"
 #include "store/commit/precondition.h"
 #include "store/commit/watermark_file.h"
+#include "store/commit/write_list.h"
 #include "store/core/expiry.h"
 #include "store/core/visibility.h"
 #include "store/space/room.h"
@@ -64,27 +66,6 @@
 static bool is_part(const struct ary_write *write)
 {
 	return write->op == ARY_WRITE_PART;
-}
-
-static void push(struct ary_write_list *list, struct ary_write *write)
-{
-	write->next = NULL;
-	if (list->last != NULL)
-		list->last->next = write;
-	else
-		list->first = write;
-	list->last = write;
-	list->count++;
-}
-
-static struct ary_write *pop(struct ary_write_list *list)
-{
-	struct ary_write *write = list->first;
-	list->first = write->next;
-	if (list->first == NULL)
-		list->last = NULL;
-	list->count--;
-	return write;
 }
 
 static bool is_empty_locked(const struct ary_store *store) ARY_REQUIRES(&store->queue.lock)
@@ -117,7 +98,7 @@ static void add_locked(struct ary_store *store, struct ary_write *write)
 {
 	struct ary_queue *queue = &store->queue;
 	*(is_part(write) ? &queue->part_bytes : &queue->bytes) += write->queue_bytes;
-	push(is_part(write) ? &queue->parts : &queue->writes, write);
+	ary_write_list_push(is_part(write) ? &queue->parts : &queue->writes, write);
 	if (is_enough_locked(store))
 		ary_cond_signal(&queue->work);
 }
@@ -247,7 +228,7 @@ static void take_from(struct ary_write_list *list, struct taken *taken, uint64_t
 		taken->all = all;
 		taken->parts += is_part(list->first);
 		taken->small_writes += list->first->upload == NULL;
-		push(&taken->writes, pop(list));
+		ary_write_list_push(&taken->writes, ary_write_list_pop(list));
 	}
 }
 
@@ -502,6 +483,7 @@ static void run(void *context)
 	struct taken taken = {.all = 0};
 	bool is_stalled = false; /* `taken` waits for disk space, and all later writes behind it */
 	bool more = true;
+	ary_disk_calls_publish(&store->disk_calls);
 	if (replicator != NULL)
 		replicator->start(replicator->context, store);
 	while (more) {
@@ -539,6 +521,7 @@ static void run(void *context)
 	flush_expired(store);
 	if (replicator != NULL)
 		replicator->stop(replicator->context);
+	ary_disk_calls_publish(NULL);
 }
 
 enum ary_status ary_commit_start(struct ary_store *store, struct ary_error *err)
@@ -570,6 +553,27 @@ void ary_commit_run_job(struct ary_store *store, struct ary_job *job)
 	while (!job->finished)
 		ary_cond_wait(&queue->job_done, &queue->lock);
 	ary_mutex_unlock(&queue->lock);
+}
+
+void ary_commit_refuse_queued(struct ary_store *store, const struct ary_error *err)
+{
+	static const struct ary_group_times no_times;
+	struct ary_queue *queue = &store->queue;
+	struct ary_write_list refused = {.count = 0};
+	ary_mutex_lock(&store->queue.lock);
+	while (!is_empty_locked(store)) {
+		struct ary_write *write =
+			ary_write_list_pop(queue->parts.count > 0 ? &queue->parts : &queue->writes);
+		*(is_part(write) ? &queue->part_bytes : &queue->bytes) -= write->queue_bytes;
+		/* Under the lock, or the next write of the pipeline could be committed first. */
+		if (write->failed_position != NULL)
+			ary_commit_note_failure(write->failed_position, write->position);
+		write->status = err->status;
+		write->error = *err;
+		ary_write_list_push(&refused, write);
+	}
+	ary_mutex_unlock(&store->queue.lock);
+	answer(&no_times, refused.first);
 }
 
 uint64_t ary_commit_queue_bytes(struct ary_store *store)

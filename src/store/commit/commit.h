@@ -30,6 +30,9 @@ void ary_commit_enqueue(struct ary_store *store, struct ary_write *write);
 /* Runs JOB on the commit thread, and waits until it has finished. */
 void ary_commit_run_job(struct ary_store *store, struct ary_job *job);
 
+/* Fails the queued writes with ERR, on this thread. The group that is being committed goes on. */
+void ary_commit_refuse_queued(struct ary_store *store, const struct ary_error *err);
+
 /* Returns the bytes of the writes that are queued or being committed. */
 uint64_t ary_commit_queue_bytes(struct ary_store *store);
 

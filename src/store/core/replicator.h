@@ -12,7 +12,7 @@
  * writes. Followers append the records that they receive (store/raftlog/raft_log.h), and apply them
  * when they learn that they are committed.
  *
- * Threads: all functions are called on the commit thread, except for `damaged` and
+ * Threads: all functions are called on the commit thread, except for `damaged`, `hung` and
  * ary_replicator_wake. */
 #ifndef ARY_STORE_CORE_REPLICATOR_H
 #define ARY_STORE_CORE_REPLICATOR_H
@@ -95,6 +95,9 @@ struct ary_replicator {
 	/* Called when the store finds a damaged record; ERR describes it. May be NULL. Threads:
 	 * any. */
 	void (*damaged)(void *context, const struct ary_error *err);
+	/* Called periodically while the disk hangs, when `run` cannot be called. May be NULL.
+	 * Threads: the watchdog's, so the call may overlap with any other, even with `stop`. */
+	void (*hung)(void *context);
 	/* Called once, after all other callbacks. */
 	void (*stop)(void *context);
 };

@@ -81,6 +81,12 @@ enum ary_status ary_store_sync_dir(struct ary_store *store, struct ary_dir *dir,
 	return ARY_OK;
 }
 
+bool ary_store_is_hung(const struct ary_store *store)
+{
+	uint64_t hung_call = atomic_load(&store->hung_call);
+	return hung_call != 0 && hung_call > atomic_load(&store->disk_calls.returned);
+}
+
 enum ary_status ary_store_ready(struct ary_store *store, struct ary_error *err)
 {
 	if (atomic_load(&store->read_only)) {
@@ -93,6 +99,8 @@ enum ary_status ary_store_ready(struct ary_store *store, struct ary_error *err)
 			err->os_errno = fault.os_errno;
 		return ARY_READ_ONLY;
 	}
+	if (ary_store_is_hung(store))
+		return ary_fail(err, ARY_READ_ONLY, ARY_HUNG_TEXT);
 	/* A follower forwards writes to the leader, so its own full disk does not refuse them. */
 	if (atomic_load(&store->disk_full) && !atomic_load(&store->is_follower))
 		return ary_fail(err, ARY_NO_SPACE, "the disk is full; deletes are still accepted");

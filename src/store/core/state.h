@@ -14,6 +14,7 @@
 #include <stdint.h>
 
 #include "base/histogram.h"
+#include "env/disk_calls.h"
 #include "env/env.h"
 #include "env/thread.h"
 #include "index/index.h"
@@ -255,9 +256,12 @@ struct ary_store {
 	struct ary_compactor *compactor;	 /* store/compaction */
 	struct ary_cache *cache;		 /* store/cache; NULL: the store is no cache */
 	struct ary_updater *updater;		 /* store/update */
+	struct ary_watchdog *watchdog;		 /* store/watchdog */
 
 	struct ary_committer committer;
 	struct ary_key_memory key_memory;
+	struct ary_disk_calls disk_calls; /* of the commit thread */
+	_Atomic uint64_t hung_call; /* the number of the last one that hung, from 1 on; 0: none */
 
 	struct ary_counters counters;
 	struct ary_visibility visibility;

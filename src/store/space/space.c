@@ -89,6 +89,11 @@ uint64_t ary_space_reserve_bytes(const struct ary_store *store)
 	return atomic_load(&store->space->reserve_bytes);
 }
 
+uint64_t ary_space_reported_bytes(const struct ary_store *store)
+{
+	return atomic_load(&store->space->reported_bytes);
+}
+
 static uint64_t usable(const struct ary_store *store, uint64_t free_bytes)
 {
 	return ary_less_u64(free_bytes, ary_space_reserve_after(store, 0));
@@ -161,8 +166,10 @@ static void measure(struct ary_store *store, enum precision precision)
 	struct ary_space *space = store->space;
 	uint64_t reported_bytes = UNKNOWN_BYTES;
 	uint64_t free_bytes = UNKNOWN_BYTES;
-	if (ary_dir_space(store->dir, &reported_bytes, &space->total_bytes, NULL) == ARY_OK)
+	if (ary_dir_space(store->dir, &reported_bytes, &space->total_bytes, NULL) == ARY_OK) {
+		atomic_store(&space->reported_bytes, reported_bytes);
 		free_bytes = ary_min_u64(correct(store, reported_bytes, precision), UNKNOWN_BYTES);
+	}
 	/* A loss of free space up to the claim is put down to the merge. */
 	space->free_bytes = ary_max_u64(free_bytes, ary_min_u64(space->free_bytes,
 								free_bytes + space->claimed_bytes));

@@ -50,6 +50,9 @@ bool ary_space_is_oversized(const struct ary_store *store, uint64_t kept_bytes);
 /* Returns how much free space values had to leave at the last measurement. Threads: any. */
 uint64_t ary_space_reserve_bytes(const struct ary_store *store);
 
+/* Returns the free space that the file system last reported; 0: unknown. Threads: any. */
+uint64_t ary_space_reported_bytes(const struct ary_store *store);
+
 /* Return how much of the free space values may use, and how much a merge may use. */
 uint64_t ary_space_usable_bytes(const struct ary_store *store);
 uint64_t ary_space_mergeable_bytes(const struct ary_store *store);

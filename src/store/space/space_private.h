@@ -24,6 +24,7 @@ struct ary_space {
 	 * these bytes for a moment. */
 	uint64_t gain_bytes;
 	_Atomic uint64_t reserve_bytes;
+	_Atomic uint64_t reported_bytes;
 	/* decaying sums of ary_space_note_omitted */
 	uint64_t stale_bytes;
 	uint64_t omitted_bytes;

@@ -41,6 +41,7 @@ struct queue {
 	size_t count;	 /* of `waiting` */
 	size_t wanted;	 /* GATHERING ends at this `count` */
 	uint64_t due_ns; /* or at this time */
+	bool is_filling; /* a thread is about to take `waiting`, which must not become empty */
 	/* The next three belong to the thread that has the RUNNING queue. */
 	struct update_list applied; /* the updates of `round` */
 	struct ary_update_round round;
@@ -261,6 +262,7 @@ static void begin_round(struct queue *queue)
 	STAILQ_CONCAT(&taken, &queue->waiting);
 	STAILQ_CONCAT(&queue->waiting, &taken);
 	queue->count -= count;
+	queue->is_filling = false;
 	ary_mutex_unlock(&store->updater->lock);
 	ary_update_round_seal(round);
 	round->write.done = end_round;
@@ -333,6 +335,7 @@ static void run(void *context)
 			continue;
 		}
 		queue->state = RUNNING;
+		queue->is_filling = true;
 		/* This thread may wait for the disk, so another must look after the other keys. */
 		if (!TAILQ_EMPTY(&updater->ready) || !TAILQ_EMPTY(&updater->gathering))
 			(void)wake_locked(store);
@@ -429,6 +432,29 @@ void ary_update_submit(struct ary_store *store, struct ary_write *write)
 enum ary_status ary_update_write(struct ary_store *store, struct ary_write *write)
 {
 	return ary_write_await(ary_update_submit, store, write);
+}
+
+void ary_update_refuse_queued(struct ary_store *store, const struct ary_error *err)
+{
+	struct ary_updater *updater = store->updater;
+	struct update_list failed = STAILQ_HEAD_INITIALIZER(failed);
+	struct ary_update *update;
+	struct queue *queue;
+
+	ary_mutex_lock(&updater->lock);
+	for (size_t i = 0; i < BUCKETS; i++) {
+		LIST_FOREACH(queue, &updater->buckets[i], bucket_link)
+		{
+			if (queue->is_filling)
+				continue;
+			STAILQ_CONCAT(&failed, &queue->waiting);
+			queue->count = 0;
+		}
+	}
+	ary_mutex_unlock(&updater->lock);
+	STAILQ_FOREACH(update, &failed, link)
+		fail(update->write, err->status, err->text);
+	answer(&failed);
 }
 
 /* ---- Start and stop ---- */

@@ -58,6 +58,7 @@ TEST(stats_follow_the_writes)
 	expect_line(fixture, "aryavarth_build_info{version=\"1.2.3\"} 1");
 	expect_line(fixture, "aryavarth_ready 1");
 	expect_line(fixture, "aryavarth_read_only 0");
+	expect_line(fixture, "aryavarth_disk_hung 0");
 	expect_line(fixture, "aryavarth_keys 1");
 	expect_line(fixture, "aryavarth_writes_total{op=\"set\"} 3");
 	expect_line(fixture, "aryavarth_writes_total{op=\"remove\"} 1");

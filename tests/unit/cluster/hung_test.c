@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: MIT */
+/* Promise: a node whose commit thread waits for the disk does not claim a leadership that it has
+ * lost, lets its reads time out, and does not pile up Raft's messages. */
+/* Tier: tsan */
+#include "base/alloc.h"
+#include "cluster/cluster_private.h"
+#include "lib/store/fixture.h"
+#include "lib/test.h"
+#include "store/core/state.h"
+
+static struct store_test test;
+static struct ary_cluster *cluster;
+
+/* Makes the leader of term 1 among three voters. Nothing drives its Raft. */
+static int setup(void **state)
+{
+	(void)state;
+	store_test_begin(&test);
+	store_test_open(&test);
+	struct ary_cluster_options options = {
+		.env = test.options.env,
+		.path = test.tmpdir.path,
+		.version = "",
+		.peers = {.names = {"127.0.0.1:0"}, .count = 1},
+		.election_ms = 1000,
+	};
+	assert_int_equal(ary_address_parse("127.0.0.1:0", &options.peers.addresses[0], NULL),
+			 ARY_OK);
+	assert_int_equal(ary_cluster_start(&options, &cluster, NULL), ARY_OK);
+	cluster->view = (struct ary_view){.term = 1,
+					  .is_leader = true,
+					  .leader = cluster->node.id,
+					  .ids = {cluster->node.id},
+					  .voter_count = 3};
+	atomic_store(&cluster->store, test.store);
+	return 0;
+}
+
+static int teardown(void **state)
+{
+	(void)state;
+	ary_cluster_stop(cluster);
+	store_test_end(&test);
+	return 0;
+}
+
+EACH(setup, teardown);
+
+static void hang(void)
+{
+	atomic_store(&test.store->hung_call, UINT64_MAX);
+}
+
+static bool claims_to_lead(void)
+{
+	struct ary_cluster_state described;
+
+	ary_cluster_describe(cluster, &described);
+	return described.leader == described.self;
+}
+
+static void receive_heartbeat(uint64_t term)
+{
+	struct ary_inbound_message *inbound = ARY_NEW(struct ary_inbound_message);
+
+	inbound->message = (struct ary_raft_message){.kind = ARY_RAFT_APPEND_ENTRIES, .term = term};
+	ary_cluster_enqueue(cluster, inbound);
+}
+
+TEST(a_heartbeat_of_a_later_term_ends_the_claim)
+{
+	assert_true(claims_to_lead());
+	receive_heartbeat(2);
+	assert_false(claims_to_lead());
+}
+
+TEST(a_hung_node_stays_leader_only_as_the_single_voter)
+{
+	hang();
+	assert_false(claims_to_lead());
+	cluster->view.voter_count = 1;
+	assert_true(claims_to_lead());
+}
+
+TEST(messages_are_dropped)
+{
+	hang();
+	receive_heartbeat(2);
+	assert_null(ary_inbox_take(&cluster->inbox));
+}
+
+static void ignore(struct ary_read *read)
+{
+	(void)read;
+}
+
+TEST(reads_time_out)
+{
+	struct ary_read read = {.done = ignore};
+
+	hang();
+	ary_read_index_begin(&cluster->read_index, &read);
+	fault_env_pass_time(test.faults, UINT64_C(5000000000));
+	ary_cluster_replicator.hung(cluster);
+	assert_int_equal(read.status, ARY_NOT_LEADER);
+}
