@@ -158,6 +158,16 @@ static uint64_t handshakes_max(const struct ary_tls_terminator *tls)
 				   CAP_BYTES_PER_HANDSHAKE);
 }
 
+/* Whether the client stalls the handshake of CONNECTION. Unread bytes mean that this thread is the
+ * late one. */
+static bool has_stalled(const struct ary_tls_terminator *tls,
+			const struct ary_tls_connection *connection)
+{
+	uint64_t begin_ms = connection->deadline_ms - tls->options.handshake_timeout_ms;
+
+	return tls->now_ms >= begin_ms + STALL_MS && !ary_net_is_readable(connection->client.fd);
+}
+
 /* Whether memory allows another client, if need be in place of the oldest handshake. */
 static bool has_memory(const struct ary_tls_terminator *tls)
 {
@@ -169,7 +179,7 @@ static bool has_memory(const struct ary_tls_terminator *tls)
 	    sessions >= tls->options.sessions_max(tls->options.context))
 		return false;
 	return handshakes->count < max || max == tls->options.handshakes_max ||
-	       first_of(handshakes)->deadline_ms - handshakes->timeout_ms + STALL_MS <= tls->now_ms;
+	       has_stalled(tls, first_of(handshakes));
 }
 
 static void add_connection(struct ary_tls_terminator *tls, int fd)
