@@ -20,6 +20,7 @@ enum {
 	STEP_BYTES = 256 * 1024,
 };
 
+#define SIZES "keys_bytes=%" PRIu64 " keys_bytes_max=%" PRIu64
 #define REMEDY "delete keys, move some to another shard, or raise the memory limit"
 
 void ary_key_memory_init(struct ary_store *store)
@@ -34,25 +35,19 @@ void ary_key_memory_init(struct ary_store *store)
 
 /* ---- Measuring ---- */
 
-static void report(const struct ary_key_memory *memory, enum ary_diag_level level,
-		   const char *event, const char *hint)
-{
-	ary_diag(level, event, "keys_bytes=%" PRIu64 " keys_bytes_max=%" PRIu64 " hint=\"%s\"",
-		 atomic_load(&memory->bytes), memory->bytes_max, hint);
-}
-
 /* Logs each shortage once. It ends well below where it began, so that turnover logs nothing. */
 static void report_change(struct ary_key_memory *memory, uint64_t bytes)
 {
 	if (!memory->is_exceeded && bytes > memory->bytes_max + 2 * memory->margin_bytes) {
 		memory->is_exceeded = true;
-		report(memory, ARY_DIAG_WARN, "memory_exceeded",
-		       "this node may be killed for lack of memory; give it as much as its leader "
-		       "has, or as the store had before, or delete keys");
+		ary_diag(ARY_DIAG_WARN, "memory_exceeded", SIZES " hint=\"%s\"", bytes,
+			 memory->bytes_max,
+			 "this node may be killed for lack of memory; give it as much as its "
+			 "leader has, or as the store had before, or delete keys");
 	} else if ((memory->is_full || memory->is_exceeded) &&
 		   bytes < memory->bytes_max - memory->margin_bytes) {
 		memory->is_full = memory->is_exceeded = false;
-		report(memory, ARY_DIAG_INFO, "memory_has_room", "new keys fit again");
+		ary_diag(ARY_DIAG_INFO, "memory_has_room", SIZES, bytes, memory->bytes_max);
 	}
 }
 
@@ -149,7 +144,9 @@ static bool is_exempt(const struct ary_store *store, const struct ary_write *fir
 static enum ary_status refuse(struct ary_key_memory *memory, struct ary_write *first)
 {
 	if (!memory->is_full)
-		report(memory, ARY_DIAG_WARN, "memory_full", "new keys are refused; " REMEDY);
+		ary_diag(ARY_DIAG_WARN, "memory_full", SIZES " hint=\"%s\"",
+			 atomic_load(&memory->bytes), memory->bytes_max,
+			 "new keys are refused; " REMEDY);
 	memory->is_full = true;
 	return ary_fail(&first->error, ARY_MEMORY_FULL, "%s; " REMEDY,
 			ary_status_text(ARY_MEMORY_FULL));
