@@ -107,7 +107,7 @@ void ary_api_release_call(struct ary_call *call)
 		ary_grant_unref(call->proxy_grants[i]);
 	ary_buf_release(&call->quota);
 	if (call->cold.has_slot)
-		ary_read_job_finish(&call->cold.job);
+		ary_cold_read_release(call);
 }
 
 /* ---- The steps of a request ---- */

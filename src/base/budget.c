@@ -79,3 +79,8 @@ uint64_t ary_budget_used(const struct ary_budget *budget)
 {
 	return atomic_load(&budget->used);
 }
+
+bool ary_budget_is_capped(const struct ary_budget *budget)
+{
+	return ary_budget_max(budget) < budget->max;
+}

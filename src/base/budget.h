@@ -2,7 +2,7 @@
 /* A lock-free quota: counts how much of a limited resource is in use, such as bytes or slots.
  *
  * Threads: any. The total exceeds the maximum only through ary_budget_take_alone,
- * ary_budget_charge, or a cap that shrinks. */
+ * ary_budget_charge, an overdraft (memory/charge.h), or a cap that shrinks. */
 #ifndef ARY_BASE_BUDGET_H
 #define ARY_BASE_BUDGET_H
 
@@ -51,5 +51,8 @@ void ary_budget_charge(struct ary_budget *budget, uint64_t amount);
 void ary_budget_give(struct ary_budget *budget, uint64_t amount);
 
 uint64_t ary_budget_used(const struct ary_budget *budget);
+
+/* Whether memory is short: a cap keeps the maximum below `max`. */
+bool ary_budget_is_capped(const struct ary_budget *budget);
 
 #endif

@@ -116,7 +116,10 @@ static enum ary_status go_to_next(struct ary_change_array *array, bool *end_out,
 enum ary_status ary_change_array_next(struct ary_change_array *array, struct ary_change *out,
 				      bool *end_out, struct ary_error *err)
 {
-	struct ary_fields fields = {.scratch = array->scratch, .err = err, .allow_nul = true};
+	struct ary_fields fields = {.scratch = array->scratch,
+				    .err = err,
+				    .is_change = true,
+				    .allow_nul = true};
 	enum ary_status status = go_to_next(array, end_out, err);
 	json_t *root = NULL;
 	size_t size = 0;

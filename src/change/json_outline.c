@@ -7,6 +7,8 @@
 #include <string.h>
 
 #include "base/charclass.h"
+#include "base/check.h"
+#include "base/number.h"
 
 enum { UNIT_ESCAPE_BYTES = 6 }; /* \uXXXX */
 
@@ -159,11 +161,7 @@ static bool read_node(struct reader *reader, struct ary_json_node node)
 
 	if (reader->open_arrays > 0)
 		return read_value(reader);
-	if (!ary_buf_reserve(nodes, sizeof(node))) {
-		reader->status = ary_fail(reader->err, ARY_NO_MEMORY, "no memory to parse %s",
-					  reader->subject);
-		return false;
-	}
+	ARY_CHECK(nodes->capacity - nodes->size >= sizeof(node));
 	nodes->size += sizeof(node);
 	uint32_t index = reader->node_count++;
 	node.value_at = reader->at;
@@ -250,6 +248,23 @@ static bool read_text(struct reader *reader)
 	return reader->at == reader->text.size || refuse(reader, "expected the end of the text");
 }
 
+/* The colon of a member follows a quote or white space. Up to that colon, a member has at least the
+ * four bytes of `{"":`. */
+size_t ary_json_outline_nodes_max(struct ary_bytes text)
+{
+	size_t colons = 0;
+
+	for (size_t at = 1; at < text.size; at++) {
+		const uint8_t *colon = memchr(text.data + at, ':', text.size - at);
+
+		if (colon == NULL)
+			break;
+		at = (size_t)(colon - text.data);
+		colons += colon[-1] == '"' || colon[-1] <= ' ';
+	}
+	return 1 + (size_t)ary_min_u64(colons, text.size / 4);
+}
+
 enum ary_status ary_json_outline_init(struct ary_json_outline *outline, struct ary_bytes text,
 				      unsigned depth_max, const char *subject,
 				      struct ary_error *err)
@@ -268,6 +283,10 @@ enum ary_status ary_json_outline_init(struct ary_json_outline *outline, struct a
 	if (ary_bytes_are_utf16(text))
 		return ary_fail(err, ARY_INVALID,
 				"%s is not JSON in UTF-8, but UTF-16; " ARY_UTF16_HINT, subject);
+	size_t count = ary_json_outline_nodes_max(text);
+	if (count > SIZE_MAX / sizeof(struct ary_json_node) ||
+	    !ary_buf_reserve(&made.nodes, count * sizeof(struct ary_json_node)))
+		return ary_fail(err, ARY_NO_MEMORY, "no memory to parse %s", subject);
 	if (!read_text(&reader)) {
 		ary_json_outline_release(&made);
 		return reader.status;
@@ -309,11 +328,17 @@ static int32_t take_code_point(struct ary_bytes *text)
 	return code;
 }
 
-struct ary_json_name ary_json_outline_name(const struct ary_json_outline *outline, uint32_t index)
+struct ary_bytes ary_json_outline_name_text(const struct ary_json_outline *outline, uint32_t index)
 {
 	const struct ary_json_node *node = ary_json_outline_node(outline, index);
-	struct ary_bytes text = {outline->text.data + node->name_at + 1,
-				 node->name_end - node->name_at - 2};
+
+	return (struct ary_bytes){outline->text.data + node->name_at + 1,
+				  node->name_end - node->name_at - 2};
+}
+
+struct ary_json_name ary_json_outline_name(const struct ary_json_outline *outline, uint32_t index)
+{
+	struct ary_bytes text = ary_json_outline_name_text(outline, index);
 	struct ary_json_name name = {text, 0x811c9dc5};
 
 	while (text.size > 0)

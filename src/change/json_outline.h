@@ -37,6 +37,9 @@ ARY_MUST_CHECK enum ary_status ary_json_outline_init(struct ary_json_outline *ou
 						     struct ary_bytes text, unsigned depth_max,
 						     const char *subject, struct ary_error *err);
 
+/* Returns an upper bound for the nodes of TEXT, without parsing it. */
+size_t ary_json_outline_nodes_max(struct ary_bytes text);
+
 void ary_json_outline_release(struct ary_json_outline *outline);
 
 /* Returns the node with INDEX, borrowed until the release. */
@@ -54,6 +57,9 @@ struct ary_json_name {
 
 /* Returns the name of the member with INDEX, which is not 0. */
 struct ary_json_name ary_json_outline_name(const struct ary_json_outline *outline, uint32_t index);
+
+/* Returns only the `text` of that name. */
+struct ary_bytes ary_json_outline_name_text(const struct ary_json_outline *outline, uint32_t index);
 
 /* Orders names by hash, and then by the code points that they stand for. A lone surrogate is a code
  * point of its own. Returns a negative number, 0 or a positive number. */

@@ -328,7 +328,10 @@ static enum ary_status decode_object(struct ary_fields *fields, json_t *root, st
 enum ary_status ary_change_decode(struct ary_bytes line, struct ary_buf *scratch,
 				  struct ary_change *out, struct ary_error *err)
 {
-	struct ary_fields fields = {.scratch = scratch, .err = err, .allow_nul = true};
+	struct ary_fields fields = {.scratch = scratch,
+				    .err = err,
+				    .is_change = true,
+				    .allow_nul = true};
 	const char *hint;
 	json_t *root = NULL;
 	enum ary_status status;

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "base/alloc.h"
+#include "base/number.h"
 #include "change/json_outline.h"
 
 /* New members do not copy longer spacing, which would multiply the size of the result. */
@@ -15,7 +16,7 @@ enum { SPACING_BYTES_MAX = 128 };
 
 /* A member of the patch. `object` and `member` are indexes of nodes. */
 struct entry {
-	struct ary_json_name name;
+	uint32_t hash; /* of the name */
 	uint32_t object;
 	uint32_t member;
 };
@@ -64,13 +65,36 @@ static uint32_t next(const struct ary_json_outline *outline, uint32_t index)
 	return ary_json_outline_node(outline, index)->next;
 }
 
-static int compare_entries(const void *left, const void *right)
-{
-	const struct entry *a = left, *b = right;
+/* A name to look for among the members of an object of `patch`. */
+struct wanted {
+	const struct patch *patch;
+	uint32_t object;
+	struct ary_json_name name;
+};
 
-	if (a->object != b->object)
-		return a->object < b->object ? -1 : 1;
-	return ary_json_name_compare(&a->name, &b->name);
+static struct ary_json_name name_of(const struct patch *patch, const struct entry *entry)
+{
+	return (struct ary_json_name){ary_json_outline_name_text(&patch->outline, entry->member),
+				      entry->hash};
+}
+
+static int compare_wanted(const void *left, const void *right)
+{
+	const struct wanted *wanted = left;
+	const struct entry *entry = right;
+
+	if (wanted->object != entry->object)
+		return wanted->object < entry->object ? -1 : 1;
+	const struct ary_json_name name = name_of(wanted->patch, entry);
+
+	return ary_json_name_compare(&wanted->name, &name);
+}
+
+static int compare_entries(const void *left, const void *right, void *patch)
+{
+	const struct entry *entry = left;
+
+	return compare_wanted(&(struct wanted){patch, entry->object, name_of(patch, entry)}, right);
 }
 
 /* Fills the entries of PATCH. INVALID: a duplicate name. NO_MEMORY. */
@@ -85,13 +109,13 @@ static enum ary_status sort_names(struct patch *patch, struct ary_error *err)
 	for (uint32_t object = 0; object < node_count; object++) {
 		for (uint32_t i = object + 1; i < next(outline, object); i = next(outline, i))
 			patch->entries[patch->entry_count++] =
-				(struct entry){ary_json_outline_name(outline, i), object, i};
+				(struct entry){ary_json_outline_name(outline, i).hash, object, i};
 	}
-	qsort(patch->entries, patch->entry_count, sizeof(struct entry), compare_entries);
+	qsort_r(patch->entries, patch->entry_count, sizeof(struct entry), compare_entries, patch);
 	for (size_t i = 1; i < patch->entry_count; i++) {
 		const struct entry *a = &patch->entries[i - 1], *b = &patch->entries[i];
 
-		if (compare_entries(a, b) != 0)
+		if (compare_entries(a, b, patch) != 0)
 			continue;
 		uint32_t later = a->member > b->member ? a->member : b->member;
 		return ary_fail(err, ARY_INVALID, "the patch has a duplicate name at offset %u",
@@ -122,6 +146,17 @@ static void release_patch(struct patch *patch)
 	free(patch->entries);
 }
 
+uint64_t ary_merge_patch_work_bytes(struct ary_bytes target, struct ary_bytes patch)
+{
+	uint64_t members = ary_json_outline_nodes_max(patch);
+	uint64_t target_nodes = ary_json_outline_nodes_max(target);
+
+	/* qsort_r has freed its copy of the entries before the target is outlined. */
+	return members * (sizeof(struct ary_json_node) + sizeof(struct entry)) +
+	       ary_max_u64(members * sizeof(struct entry),
+			   target_nodes * sizeof(struct ary_json_node));
+}
+
 enum ary_status ary_merge_patch_check(struct ary_bytes patch, struct ary_error *err)
 {
 	struct patch parsed = {0};
@@ -148,9 +183,9 @@ static void pair_members(struct merge *merge, uint32_t object, uint32_t changes)
 	const struct patch *patch = &merge->patch;
 
 	for (uint32_t i = object + 1; i < next(target, object); i = next(target, i)) {
-		struct entry wanted = {.name = ary_json_outline_name(target, i), .object = changes};
+		const struct wanted wanted = {patch, changes, ary_json_outline_name(target, i)};
 		const struct entry *found = bsearch(&wanted, patch->entries, patch->entry_count,
-						    sizeof(wanted), compare_entries);
+						    sizeof(*found), compare_wanted);
 
 		if (found == NULL)
 			continue;
@@ -293,6 +328,11 @@ static enum ary_status put_result(struct merge *merge, struct ary_error *err)
 	const struct ary_json_outline *target = &merge->target;
 	const struct ary_json_node *root = ary_json_outline_node(target, 0);
 
+	/* Enough for most results, so that the buffer is not doubled. */
+	if (!ary_buf_reserve(&merge->result,
+			     (size_t)ary_min_u64(target->text.size + merge->patch.outline.text.size,
+						 merge->bytes_max)))
+		merge->status = ARY_NO_MEMORY;
 	put(merge, slice(target, 0, root->value_at));
 	put_patched_value(merge, 0, 0);
 	put(merge, ary_bytes_skip(target->text, root->value_end));

@@ -21,8 +21,7 @@
  * patch must be an object.
  *
  * Threads: any. Limits: each text is shorter than 4 GiB. For n bytes in all, the time is
- * O(n log n). Besides the result, a member needs at most 48 bytes in the target and 112 in the
- * patch until the call returns. */
+ * O(n log n). */
 #ifndef ARY_CHANGE_MERGE_PATCH_H
 #define ARY_CHANGE_MERGE_PATCH_H
 
@@ -34,6 +33,10 @@
 
 /* How many objects and arrays may be inside each other. {} has depth 1. */
 enum { ARY_MERGE_PATCH_DEPTH_MAX = 64 };
+
+/* Returns the most memory that ary_merge_patch_apply needs until it returns, besides the result.
+ * With an empty TARGET: what ary_merge_patch_check needs. */
+uint64_t ary_merge_patch_work_bytes(struct ary_bytes target, struct ary_bytes patch);
 
 /* INVALID: PATCH is not JSON, is not an object, is nested too deep or has a duplicate name; ERR
  * names the cause and its byte offset. NO_MEMORY. */

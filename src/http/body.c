@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/memory/charge.h"
 #include "base/number.h"
 #include "env/env.h"
 #include "http/reply.h"
@@ -25,8 +26,11 @@ static enum ary_status grow(struct ary_buf *body, size_t capacity, struct ary_bu
 	size_t more = capacity - body->capacity;
 	uint8_t *data;
 
-	if (!ary_budget_take(flight_bytes, more))
-		return ARY_BUSY;
+	if (!ary_budget_take(flight_bytes, more)) {
+		if (!ary_charge_is_exempt(flight_bytes, capacity))
+			return ARY_BUSY;
+		ary_budget_charge(flight_bytes, more);
+	}
 	data = ary_try_realloc(body->data, capacity);
 	if (data == NULL) {
 		ary_budget_give(flight_bytes, more);
@@ -120,7 +124,11 @@ enum ary_status ary_body_make_room(struct ary_body *body)
 		return ARY_OK;
 	if (is_long(body->call))
 		return reserve_chunk(body);
-	return ary_budget_fits(ary_api_flight_bytes(body->api), bytes_min) ? ARY_OK : ARY_BUSY;
+	const struct ary_budget *budget = ary_api_flight_bytes(body->api);
+
+	return ary_budget_fits(budget, bytes_min) || ary_charge_is_exempt(budget, bytes_min)
+		       ? ARY_OK
+		       : ARY_BUSY;
 }
 
 void ary_body_release(struct ary_body *body)

@@ -10,6 +10,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/diag.h"
+#include "base/memory/charge.h"
 #include "base/number.h"
 #include "env/env.h"
 #include "net/socket.h"
@@ -107,7 +108,8 @@ bool ary_reply_charge(const struct ary_response *response, bool is_read,
 
 	if (is_read && (response->has_value || bytes > COMPOSED_BYTES))
 		return ary_budget_take(flight_bytes, bytes) ||
-		       ary_budget_take_alone(flight_bytes, bytes);
+		       ary_charge_raise(&(struct ary_charge){.budget = flight_bytes}, bytes,
+					NULL) == ARY_OK;
 	ary_budget_charge(flight_bytes, bytes);
 	return true;
 }
@@ -267,6 +269,15 @@ static bool must_prepare(struct held *held)
 	return held->is_preparing;
 }
 
+/* Charges the buffer that the source of HELD has just filled, which may be larger than its first.
+ * The response has begun, so it cannot be refused. */
+static void recharge(struct held *held)
+{
+	ary_budget_charge(held->flight_bytes, held->owned.capacity);
+	ary_budget_give(held->flight_bytes, held->charged_bytes);
+	held->charged_bytes = held->owned.capacity;
+}
+
 /* Gives libmicrohttpd the next bytes of a body that is made while it is sent. */
 static ssize_t read_source(void *context, uint64_t position, char *data, size_t size)
 {
@@ -281,6 +292,7 @@ static ssize_t read_source(void *context, uint64_t position, char *data, size_t 
 		if (ary_api_are_reads_cancelled(held->progress.api) ||
 		    !held->source.next(held->source.context, &held->owned, &is_end))
 			return end_body(held, false);
+		recharge(held);
 		held->part = ary_buf_view(&held->owned);
 	}
 	if (held->part.size == 0 && is_end)

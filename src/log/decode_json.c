@@ -14,24 +14,32 @@
 #include "log/record.h"
 #include "log/record_private.h"
 
-json_t *ary_fields_load(struct ary_bytes text, size_t flags, json_error_t *error)
+static json_t *load_guarded(struct ary_bytes text, size_t flags, bool is_change,
+			    json_error_t *error)
 {
 	ary_json_guard_begin();
+	if (is_change)
+		ary_json_guard_limit_change();
 	json_t *root = json_loadb((const char *)text.data, text.size, flags, error);
 	ary_json_guard_end();
 	return root;
 }
 
+json_t *ary_fields_load(struct ary_bytes text, size_t flags, json_error_t *error)
+{
+	return load_guarded(text, flags, false, error);
+}
+
 /* jansson refuses a line that has an integer of more than 63 bits, even in an ignored field. The
  * line is then parsed again with all integers as doubles, which are exact up to ARY_SEQ_MAX. */
-static json_t *load(struct ary_bytes line, size_t flags, json_error_t *error)
+static json_t *load(struct ary_bytes line, size_t flags, bool is_change, json_error_t *error)
 {
 	flags |= JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL;
-	json_t *root = ary_fields_load(line, flags, error);
+	json_t *root = load_guarded(line, flags, is_change, error);
 
 	if (root == NULL && !ary_json_guard_has_failed() &&
 	    json_error_code(error) == json_error_numeric_overflow)
-		root = ary_fields_load(line, flags | JSON_DECODE_INT_AS_REAL, error);
+		root = load_guarded(line, flags | JSON_DECODE_INT_AS_REAL, is_change, error);
 	return root;
 }
 
@@ -39,7 +47,7 @@ static json_t *load(struct ary_bytes line, size_t flags, json_error_t *error)
 static enum ary_status parse(struct ary_bytes text, size_t flags, struct ary_fields *fields,
 			     json_t **out, json_error_t *error)
 {
-	json_t *root = load(text, flags, error);
+	json_t *root = load(text, flags, fields->is_change, error);
 	if (root == NULL && ary_json_guard_has_failed())
 		return ary_fail(fields->err, ARY_NO_MEMORY, "no memory to decode a line");
 	if (root == NULL)
@@ -568,7 +576,7 @@ enum ary_status ary_record_decode_json(struct ary_bytes line, bool with_value,
 				       struct ary_buf *scratch, struct ary_record *out,
 				       struct ary_error *err)
 {
-	struct ary_fields fields = {.scratch = scratch, .err = err};
+	struct ary_fields fields = {.scratch = scratch, .err = err, .is_change = true};
 	struct ary_record record = {0};
 	json_t *root = NULL;
 

@@ -24,6 +24,7 @@ struct ary_fields {
 	const json_t *object;
 	struct ary_buf *scratch;
 	struct ary_error *err;
+	bool is_change; /* limit the parser as ary_json_guard_limit_change does */
 	bool allow_nul; /* accept U+0000 in keys and values written as text */
 };
 

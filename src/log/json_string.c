@@ -289,6 +289,22 @@ bool ary_json_string_unescape(struct ary_bytes text, uint8_t *out, size_t *size_
 	return true;
 }
 
+uint64_t ary_json_string_escaped_bytes(struct ary_bytes bytes)
+{
+	enum { STEP_BYTES = 512 };
+	uint8_t out[STEP_BYTES * ARY_JSON_ESCAPE_BYTES_MAX];
+	uint64_t size = 0;
+
+	while (bytes.size > 0) {
+		struct ary_bytes front = {bytes.data,
+					  bytes.size < STEP_BYTES ? bytes.size : STEP_BYTES};
+
+		size += (uint64_t)(ary_json_string_escape(front, out) - out);
+		bytes = ary_bytes_skip(bytes, front.size);
+	}
+	return size;
+}
+
 bool ary_json_string_append(struct ary_buf *out, struct ary_bytes text)
 {
 	if (!ary_buf_reserve(out, text.size * ARY_JSON_ESCAPE_BYTES_MAX + 2))

@@ -26,6 +26,9 @@ size_t ary_json_string_span(struct ary_bytes text);
 /* Whether BYTES can be written as text: UTF-8 throughout, without U+0000. */
 bool ary_json_string_valid(struct ary_bytes bytes);
 
+/* Returns the size of BYTES once they are escaped. */
+uint64_t ary_json_string_escaped_bytes(struct ary_bytes bytes);
+
 /* Writes BYTES, escaped, to OUT, which must have room for 6 * BYTES.size. Returns the end of the
  * output. The rest of that room may be overwritten. */
 uint8_t *ary_json_string_escape(struct ary_bytes bytes, uint8_t *out);

@@ -18,10 +18,13 @@
 #include "api/quota/quota.h"
 #include "api/rate/rate.h"
 #include "base/alloc.h"
+#include "base/base64.h"
 #include "base/check.h"
 #include "base/hash.h"
+#include "base/memory/charge.h"
 #include "base/number.h"
 #include "change/array.h"
+#include "log/json_string.h"
 
 enum {
 	/* Bytes to parse per step. Between steps, the event loop serves other requests. */
@@ -31,6 +34,9 @@ enum {
 	/* Room in the response for one seq and its comma, or for null. */
 	SEQ_BYTES = 17,
 	FRAME_BYTES = 16,
+	/* What the commit of a change takes besides its texts: the rest of its line, its pending
+	 * write, and its seq in the response. */
+	COMMIT_BYTES = 224,
 };
 
 struct member {
@@ -49,8 +55,9 @@ struct block {
 struct batch {
 	struct ary_api *api;
 	uint64_t key_bytes_max;
-	struct ary_budget *budget; /* the server's memory budget; borrowed */
-	uint64_t taken_bytes;	   /* taken from `budget` */
+	struct ary_charge charge;
+	uint64_t member_bytes; /* the memory of `blocks` and their quotas */
+	uint64_t commit_bytes; /* the memory that the commit will take */
 	struct ary_change_array text;
 	struct ary_buf scratch; /* holds the decoded strings of all changes */
 	struct block *blocks;	/* owned; newest first */
@@ -61,10 +68,9 @@ struct batch {
 	struct ary_buf reply; /* reserved for the response body */
 };
 
-static void free_batch(void *work)
+/* Frees all memory of BATCH that the response does not need. Its client may be slow to read. */
+static void release_writes(struct batch *batch)
 {
-	struct batch *batch = work;
-
 	while (batch->blocks != NULL) {
 		struct block *block = batch->blocks;
 
@@ -73,8 +79,15 @@ static void free_batch(void *work)
 			ary_buf_release(&block->members[i].quota);
 		free(block);
 	}
-	ary_budget_give(batch->budget, batch->taken_bytes);
 	ary_buf_release(&batch->scratch);
+	ary_charge_lower(&batch->charge, 0);
+}
+
+static void free_batch(void *work)
+{
+	struct batch *batch = work;
+
+	release_writes(batch);
 	ary_buf_release(&batch->reply);
 	free(batch);
 }
@@ -116,18 +129,36 @@ static enum ary_step refuse(struct ary_call *call, enum ary_problem_kind kind, s
 	return ary_problem_respond_change(call, kind, &change, detail);
 }
 
-/* Takes BYTES from the memory budget that all requests share. Returns GO_ON or RESPOND. */
-static enum ary_step take_bytes(struct ary_call *call, uint64_t bytes)
+/* Charges the changes that are parsed so far, and WORK_BYTES for the next stage. Returns GO_ON or
+ * RESPOND. */
+static enum ary_step recharge(struct ary_call *call, uint64_t work_bytes)
 {
 	struct batch *batch = call->work;
+	uint64_t bytes = batch->member_bytes + batch->scratch.size + work_bytes;
+	struct ary_error err;
 
-	if (!ary_budget_take(batch->budget, bytes))
-		return ary_problem_respond(call, ARY_PROBLEM_TOO_MANY_BYTES,
-					   "%" PRIu64 " of %" PRIu64 " bytes are in use",
-					   ary_budget_used(batch->budget),
-					   ary_budget_max(batch->budget));
-	batch->taken_bytes += bytes;
-	return ARY_STEP_GO_ON;
+	batch->charge.other_bytes = call->body.capacity;
+	ary_charge_lower(&batch->charge, bytes);
+	return ary_charge_raise(&batch->charge, bytes, &err) == ARY_OK
+		       ? ARY_STEP_GO_ON
+		       : ary_problem_respond(call, ARY_PROBLEM_TOO_MANY_BYTES, "%s", err.text);
+}
+
+/* Charges the parsing of the next changes. One string may be all that is left, and jansson holds it
+ * twice. */
+static enum ary_step charge_parsing(struct ary_call *call)
+{
+	const struct batch *batch = call->work;
+
+	return recharge(call, 2 * (uint64_t)batch->text.rest.size);
+}
+
+/* Returns the size of the key or value BYTES in a line of the log. */
+static uint64_t logged_bytes(struct ary_bytes bytes)
+{
+	return bytes.size <= ARY_RECORD_TEXT_VALUE_BYTES_MAX && ary_json_string_valid(bytes)
+		       ? ary_json_string_escaped_bytes(bytes)
+		       : ary_base64_size(bytes.size);
 }
 
 /* Adds a zeroed write (struct member) to the batch, and sets *OUT to it. Returns GO_ON or
@@ -143,7 +174,8 @@ static enum ary_step add_member(struct ary_call *call, struct member **out)
 		return ary_problem_respond(call, ARY_PROBLEM_BATCH_TOO_LARGE,
 					   "there are more than %d changes", ARY_BATCH_WRITES_MAX);
 	if (i == 0) {
-		step = take_bytes(call, sizeof(*block));
+		batch->member_bytes += sizeof(*block);
+		step = charge_parsing(call);
 		if (step != ARY_STEP_GO_ON)
 			return step;
 		block = ary_try_alloc_zeroed(sizeof(*block));
@@ -187,6 +219,8 @@ static void add_write(struct batch *batch, struct member *member, const struct a
 	struct ary_write *write = &member->write;
 
 	*write = ary_write_of(change);
+	batch->commit_bytes += COMMIT_BYTES + logged_bytes(write->key) +
+			       logged_bytes(write->value) + ary_attributes_size(&write->attributes);
 	member->if_seq = change->if_seq;
 	if (write->if_match.kind == ARY_MATCH_LIST)
 		write->if_match.seqs = &member->if_seq;
@@ -200,11 +234,13 @@ static void add_write(struct batch *batch, struct member *member, const struct a
 /* Gives the Set in MEMBER the caller's quota. Returns GO_ON or RESPOND. */
 static enum ary_step add_quota(struct ary_call *call, struct member *member)
 {
+	struct batch *batch = call->work;
+
 	if (!ary_quota_rules(call, member->write.key, &member->quota))
 		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
 	member->write.quota = ary_buf_view(&member->quota);
-	return member->quota.capacity > 0 ? take_bytes(call, member->quota.capacity)
-					  : ARY_STEP_GO_ON;
+	batch->member_bytes += member->quota.capacity;
+	return ARY_STEP_GO_ON;
 }
 
 /* Parses the next change, or the end of the array. Returns GO_ON or RESPOND. */
@@ -282,6 +318,11 @@ static enum ary_step prepare(struct ary_call *call)
 	struct batch *batch = call->work;
 	struct ary_write *first = batch->first;
 
+	/* The body was kept only for a proxy: the writes borrow from `scratch`. */
+	ary_proxied_body_forget(batch->api, call);
+	if (recharge(call, batch->commit_bytes + batch->count * ary_grant_name(call->grant).size) !=
+	    ARY_STEP_GO_ON)
+		return ARY_STEP_RESPOND;
 	if (!ary_kv_reserve_headers(call) ||
 	    !ary_buf_reserve(&batch->reply, FRAME_BYTES + batch->count * SEQ_BYTES))
 		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
@@ -362,12 +403,12 @@ enum ary_step ary_batch_begin(struct ary_api *api, struct ary_call *call)
 		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
 	batch->api = api;
 	batch->key_bytes_max = api->options.key_bytes_max;
-	batch->budget = ary_api_flight_bytes(api);
+	batch->charge.budget = ary_api_flight_bytes(api);
 	batch->text.rest = ary_bytes_skip_bom(ary_buf_view(&call->body));
 	batch->text.scratch = &batch->scratch;
 	call->work = batch;
 	call->free_work = free_batch;
-	step = take_bytes(call, call->body.size);
+	step = charge_parsing(call);
 	if (step != ARY_STEP_GO_ON)
 		return step;
 	if (!ary_buf_reserve(&batch->scratch, call->body.size))
@@ -460,4 +501,5 @@ void ary_batch_finish(struct ary_api *api, struct ary_call *call)
 	for (const struct ary_write *write = batch->first; write != NULL; write = write->batch_next)
 		call->write.seq = ary_max_u64(call->write.seq, write->seq);
 	ary_kv_add_durability(call);
+	release_writes(batch);
 }

@@ -14,6 +14,7 @@
 #include "api/rate/rate.h"
 #include "base/alloc.h"
 #include "base/diag.h"
+#include "base/memory/charge.h"
 #include "env/thread.h"
 #include "store/history/undo.h"
 
@@ -23,6 +24,10 @@ enum { PAGE_KEYS_MAX = 1000000 };
 /* A client gets a heartbeat after it has waited this long for its next byte. A shard that proxies
  * the request waits only ARY_FAILOVER_TIMEOUT_MS. */
 enum { HEARTBEAT_MS = 2000 };
+
+/* The memory of a stream besides its keys and the chunk that is being sent: the next chunk, and a
+ * reader of the log. */
+enum { STREAM_BYTES = 512 * 1024 };
 
 /* Resumes the call or the response that waits for a chunk. All zero: none waits. */
 struct waiter {
@@ -43,6 +48,7 @@ struct stream {
 	struct ary_grant *grant;
 	struct ary_history_changes *changes; /* NULL after the last chunk */
 	struct ary_undo_reservation reservation;
+	struct ary_charge charge; /* STREAM_BYTES, if memory is short */
 	struct ary_buf chunk;
 	bool is_end;   /* `chunk` is the last chunk */
 	bool is_taken; /* the event loop has taken `chunk`, and not yet asked for the next one */
@@ -59,6 +65,7 @@ static void close_changes(struct stream *stream)
 	ary_history_changes_close(stream->changes);
 	stream->changes = NULL;
 	ary_undo_reserve_give(&stream->reservation);
+	ary_charge_lower(&stream->charge, 0);
 }
 
 static void free_stream(struct stream *stream)
@@ -220,6 +227,9 @@ static bool take_bytes(struct stream *stream, bool is_ready, struct ary_buf *out
 	if (is_ready) {
 		struct ary_buf empty = *out;
 
+		/* Do not keep the buffer of a long line. */
+		if (empty.capacity > STREAM_BYTES)
+			ary_buf_release(&empty);
 		*out = stream->chunk;
 		stream->chunk = empty;
 		stream->is_taken = true;
@@ -318,6 +328,20 @@ static enum ary_step read_options(struct ary_api *api, struct ary_call *call, st
 	return step;
 }
 
+/* Charges STREAM if memory is short. Without a reservation, it must leave half of the budget. */
+static enum ary_step charge(struct ary_api *api, struct ary_call *call, struct stream *stream)
+{
+	struct ary_budget *budget = ary_api_capped_bytes(api);
+	bool may_take = budget == NULL || stream->reservation.slot != NULL ||
+			ary_budget_fits(budget, ary_budget_max(budget) / 2 + STREAM_BYTES);
+
+	stream->charge.budget = budget;
+	if (may_take && ary_charge_raise(&stream->charge, STREAM_BYTES, NULL) == ARY_OK)
+		return ARY_STEP_GO_ON;
+	return ary_problem_respond(call, ARY_PROBLEM_TOO_MANY_BYTES,
+				   "other requests use the memory for undos and exports");
+}
+
 enum ary_step ary_undo_begin(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_buf storage = {0};
@@ -348,6 +372,8 @@ enum ary_step ary_undo_begin(struct ary_api *api, struct ary_call *call)
 		stream->options.only = &stream->grant->keys[ARY_PERMISSION_WRITE];
 	}
 	step = read_options(api, call, stream);
+	if (step == ARY_STEP_GO_ON)
+		step = charge(api, call, stream);
 	return step == ARY_STEP_GO_ON ? ARY_STEP_PARK : step;
 }
 

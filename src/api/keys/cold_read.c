@@ -6,15 +6,17 @@
 #include "api/message/context.h"
 #include "api/message/problem.h"
 #include "api/rate/shed.h"
+#include "store/core/listed.h"
 
-enum ary_status ary_cold_read_get(struct ary_store *store, const struct ary_call *call,
+enum ary_status ary_cold_read_get(struct ary_store *store, struct ary_call *call,
 				  struct ary_bytes key, struct ary_value *out,
 				  struct ary_error *err)
 {
 	static const struct ary_read_reuse nothing;
 
-	return call->cold.has_slot ? ary_store_get(store, key, out, err)
-				   : ary_read_reuse_get(store, key, &nothing, out, err);
+	return call->cold.has_slot
+		       ? ary_listed_get_charged(store, key, &call->cold.charge, out, err)
+		       : ary_read_reuse_get(store, key, &nothing, out, err);
 }
 
 enum ary_step ary_cold_read_defer(struct ary_call *call, enum ary_read_class class,
@@ -67,17 +69,25 @@ void ary_cold_read_launch(struct ary_api *api, struct ary_call *call)
 	struct ary_cold *cold = &call->cold;
 
 	cold->api = api;
+	cold->charge = (struct ary_charge){.budget = ary_api_capped_bytes(api),
+					   .other_bytes = call->body.capacity};
 	cold->launched_ms = ary_monotonic_ms(api->options.env);
 	cold->job.run = run;
 	cold->job.context = call;
 	ary_read_job_submit(ary_api_store(api), &cold->job);
 }
 
+void ary_cold_read_release(struct ary_call *call)
+{
+	ary_charge_lower(&call->cold.charge, 0);
+	ary_read_job_finish(&call->cold.job);
+}
+
 void ary_cold_read_finish(struct ary_api *api, struct ary_call *call)
 {
 	const struct ary_cold cold = call->cold;
 
-	ary_read_job_finish(&call->cold.job);
+	ary_cold_read_release(call);
 	call->cold = (struct ary_cold){.resume = NULL};
 	if (!ary_grant_is_revoked(call->grant) || ary_access_recheck(api, call) != ARY_STEP_GO_ON ||
 	    call->response.status == 0)

@@ -14,10 +14,10 @@
 #include "api/api.h"
 
 /* As ary_store_get, but fails with WOULD_BLOCK on a page cache miss while CALL is on an event
- * loop. */
-ARY_MUST_CHECK enum ary_status ary_cold_read_get(struct ary_store *store,
-						 const struct ary_call *call, struct ary_bytes key,
-						 struct ary_value *out, struct ary_error *err);
+ * loop. BUSY: there is no memory for the record now. */
+ARY_MUST_CHECK enum ary_status ary_cold_read_get(struct ary_store *store, struct ary_call *call,
+						 struct ary_bytes key, struct ary_value *out,
+						 struct ary_error *err);
 
 /* Defers CALL to a reader thread, which continues it by calling RESUME. Returns PARK. RESUME must
  * either set the response of CALL, or prepare CALL for the `launch` callback of its action. If the
@@ -38,5 +38,8 @@ static inline bool ary_cold_read_is_deferred(const struct ary_call *call)
  * call's action. */
 void ary_cold_read_launch(struct ary_api *api, struct ary_call *call);
 void ary_cold_read_finish(struct ary_api *api, struct ary_call *call);
+
+/* Frees the slot of CALL, which must have one, and its charge. */
+void ary_cold_read_release(struct ary_call *call);
 
 #endif

@@ -29,7 +29,7 @@ struct ary_fence {
 	uint8_t texts[];
 };
 
-enum ary_status ary_pin_read(struct ary_api *api, const struct ary_call *call, struct ary_bytes key,
+enum ary_status ary_pin_read(struct ary_api *api, struct ary_call *call, struct ary_bytes key,
 			     struct ary_value *out, struct ary_error *err)
 {
 	struct ary_store *store = ary_api_store(api);
@@ -164,7 +164,7 @@ static bool compares_date(struct ary_api *api, const struct ary_call *call)
 	       ary_conditional_needs_time(call, ary_wall_ms(api->options.env));
 }
 
-uint64_t ary_pin_find_modified(struct ary_api *api, const struct ary_call *call)
+uint64_t ary_pin_find_modified(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_value value;
 

@@ -36,11 +36,11 @@ bool ary_pin_retry(struct ary_api *api, struct ary_call *call);
 
 /* Returns this node's revision of CALL's key, if CALL has If-Unmodified-Since and that revision
  * fails the preconditions. Otherwise returns 0, also if the value is not in the page cache. */
-uint64_t ary_pin_find_modified(struct ary_api *api, const struct ary_call *call);
+uint64_t ary_pin_find_modified(struct ary_api *api, struct ary_call *call);
 
 /* Reads the value of KEY, as ary_cold_read_get does. Fails with MOVING or UNPLACED if this shard
  * does not own KEY now, because its local value may then be out of date. */
-ARY_MUST_CHECK enum ary_status ary_pin_read(struct ary_api *api, const struct ary_call *call,
+ARY_MUST_CHECK enum ary_status ary_pin_read(struct ary_api *api, struct ary_call *call,
 					    struct ary_bytes key, struct ary_value *out,
 					    struct ary_error *err);
 

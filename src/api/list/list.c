@@ -51,7 +51,7 @@ struct item {
 
 struct page {
 	struct ary_store *store;
-	const struct ary_call *call;	     /* for reading values; a text listing has none */
+	struct ary_call *call;		     /* for reading values; a text listing has none */
 	const struct ary_prefixes *readable; /* the keys that the client may read; NULL: all */
 	struct ary_list_query *query;
 	struct ary_list_writer writer;
@@ -142,8 +142,10 @@ static enum ary_status add_key(struct page *page, struct ary_bytes key,
 		ary_list_writer_add_key(&page->writer, key, NULL);
 		return ARY_OK;
 	}
-	status = ary_store_get_listed(page->store, key, entry, page->call->cold.has_slot, &value,
-				      err);
+	status = ary_listed_charge(entry, &page->call->cold.charge, err);
+	if (status == ARY_OK)
+		status = ary_store_get_listed(page->store, key, entry, page->call->cold.has_slot,
+					      &value, err);
 	if (status == ARY_NOT_FOUND)
 		return ARY_OK;
 	if (status != ARY_OK)

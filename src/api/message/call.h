@@ -22,6 +22,7 @@
 #include "base/bytes.h"
 #include "base/charclass.h"
 #include "base/hash.h"
+#include "base/memory/charge.h"
 #include "cluster/read_index.h"
 #include "store/core/read_pool.h"
 #include "store/store.h"
@@ -252,6 +253,7 @@ enum ary_step {
 struct ary_cold {
 	enum ary_step (*resume)(struct ary_api *api, struct ary_call *call);
 	struct ary_api *api;
+	struct ary_charge charge; /* for the longest record that the job has read */
 	struct ary_read_job job;
 	uint64_t launched_ms; /* when `job` was submitted, by the monotonic clock */
 	bool was_brief;	      /* the call's `is_brief`, restored after the cold read */

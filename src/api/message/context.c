@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include "api/message/context.h"
 
+#include "store/update/update.h"
+
 void ary_api_set_progress(struct ary_api *api, uint64_t done_bytes, uint64_t total_bytes)
 {
 	atomic_store(&api->replay_total_bytes, total_bytes);
@@ -14,6 +16,7 @@ void ary_api_set_locked_out(struct ary_api *api, bool is_locked_out)
 
 void ary_api_set_serving(struct ary_api *api, struct ary_replica *replica)
 {
+	ary_update_set_budget(ary_replica_store(replica), &api->flight_bytes);
 	atomic_store(&api->replica, replica);
 }
 

@@ -73,6 +73,13 @@ static inline enum ary_phase ary_api_phase(struct ary_api *api)
 	return atomic_load(&api->replica) != NULL ? ARY_PHASE_SERVING : ARY_PHASE_STARTING;
 }
 
+/* Returns `flight_bytes` while memory is short, and otherwise NULL. For working memory that needs
+ * no budget on a large host, because the number of threads or connections limits it. */
+static inline struct ary_budget *ary_api_capped_bytes(struct ary_api *api)
+{
+	return ary_budget_is_capped(&api->flight_bytes) ? &api->flight_bytes : NULL;
+}
+
 /* Returns the store, borrowed until it is closed. Only the handlers of routes with `needs_store`
  * may call this. */
 static inline struct ary_store *ary_api_store(struct ary_api *api)

@@ -379,8 +379,8 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 		RETRY},
 	[ARY_PROBLEM_TOO_MANY_BYTES] = {
 		"too-many-bytes", 503, 1, "Too many bytes in flight",
-		"Requests and responses in progress use all of --flight-bytes-max. Bodies longer "
-		"than 1 MiB can use half of it.",
+		"Requests and responses in progress use all of --flight-bytes-max, or all that the "
+		"memory limit leaves of it. Bodies longer than 1 MiB can use half of it.",
 		RETRY},
 	[ARY_PROBLEM_TOO_MANY_CONNECTIONS] = {
 		"too-many-connections", 503, 1, "Too many connections",

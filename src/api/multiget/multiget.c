@@ -128,6 +128,7 @@ static enum ary_step read_keys(struct ary_store *store, struct ary_call *call,
 				   .count = named->count,
 				   .omits_values = page.format == ARY_LIST_PLAIN,
 				   .is_nonblocking = !call->cold.has_slot,
+				   .charge = &call->cold.charge,
 				   .visit = ary_list_writer_offer_key,
 				   .context = &page};
 	struct ary_error err;

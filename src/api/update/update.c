@@ -16,29 +16,27 @@
 #include "api/message/uri.h"
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/memory/charge.h"
+#include "base/number.h"
 #include "change/merge_patch.h"
 #include "store/update/update.h"
 
 /* The `work` of a call. */
 struct work {
 	struct ary_update update;
-	/* A short patch can have a long result. Until the http layer counts the response, so many
-	 * bytes of `budget` are taken for it. */
-	struct ary_budget *budget;
-	uint64_t taken_bytes;
+	/* For the result, until the http layer counts the response. A short patch can have a long
+	 * result. */
+	struct ary_charge charge;
 };
 
-static void give_back(struct work *work)
-{
-	ary_budget_give(work->budget, work->taken_bytes);
-	work->taken_bytes = 0;
-}
+/* Reading and outlining a document usually takes up to this many times its size. */
+enum { DOCUMENT_COPIES = 4 };
 
 static void free_work(void *context)
 {
 	struct work *work = context;
 
-	give_back(work);
+	ary_charge_lower(&work->charge, 0);
 	ary_buf_release(&work->update.result);
 	free(work);
 }
@@ -62,7 +60,7 @@ static enum ary_step check(struct ary_api *api, struct ary_call *call)
 	struct work *work = ary_try_alloc_zeroed(sizeof(*work));
 	if (work == NULL)
 		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
-	work->budget = ary_api_flight_bytes(api);
+	work->charge.budget = ary_api_flight_bytes(api);
 	call->work = work;
 	call->free_work = free_work;
 	call->write.update = &work->update;
@@ -172,16 +170,24 @@ static enum ary_step check_merge(struct ary_api *api, struct ary_call *call)
 
 	if (check_patch_type(call) != ARY_STEP_GO_ON)
 		return ARY_STEP_RESPOND;
-	enum ary_status status = ary_merge_patch_check(call->write.value, &err);
+	struct ary_bytes patch = call->write.value;
+	uint64_t stored_bytes = ary_update_expected_bytes(ary_api_store(api), call->key);
+	uint64_t result_bytes = ary_min_u64(stored_bytes + patch.size, ARY_UPDATE_BYTES_MAX);
+	uint64_t check_bytes = ary_merge_patch_work_bytes((struct ary_bytes){NULL, 0}, patch);
+
+	/* The store charges the document later. Without room for it now, waiting patches could fill
+	 * the budget, and none could be applied. */
+	work->charge.other_bytes = call->body.capacity;
+	if (ary_charge_raise(&work->charge,
+			     result_bytes + check_bytes + DOCUMENT_COPIES * stored_bytes,
+			     &err) != ARY_OK)
+		return ary_problem_respond(call, ARY_PROBLEM_TOO_MANY_BYTES, "%s", err.text);
+	enum ary_status status = ary_merge_patch_check(patch, &err);
+	ary_charge_lower(&work->charge, result_bytes);
 	if (status == ARY_INVALID)
 		return ary_problem_respond(call, ARY_PROBLEM_BAD_PATCH, "%s", err.text);
 	if (status != ARY_OK)
 		return ary_problem_respond_status(call, status, &err);
-	uint64_t bytes = ary_update_expected_bytes(ary_api_store(api), call->key);
-	if (!ary_budget_take(work->budget, bytes))
-		return ary_problem_respond(call, ARY_PROBLEM_TOO_MANY_BYTES,
-					   "there is no room for the new value in the response");
-	work->taken_bytes = bytes;
 	return ARY_STEP_GO_ON;
 }
 
@@ -252,10 +258,11 @@ static void respond_stored(struct ary_call *call)
 void ary_update_finish(struct ary_api *api, struct ary_call *call)
 {
 	const struct ary_write *write = &call->write;
+	struct work *work = call->work;
 
 	if (ary_pin_retry(api, call))
 		return;
-	give_back(call->work);
+	ary_charge_lower(&work->charge, 0);
 	if (write->status == ARY_INVALID && write->update->refusal != ARY_UPDATE_NOT_REFUSED)
 		respond_refused(call);
 	else if (write->status == ARY_UNSUPPORTED)

@@ -5,13 +5,16 @@
 #include <stdlib.h>
 
 #include "base/alloc.h"
+#include "base/memory/memory.h"
 
 static _Thread_local bool has_failed;
 static _Thread_local bool is_guarded;
+static _Thread_local uint64_t allocations_left;
 
 static void *alloc_for_json(size_t size)
 {
-	void *pointer = is_guarded && has_failed ? NULL : ary_try_alloc(size);
+	void *pointer = is_guarded && (has_failed || allocations_left-- == 0) ? NULL
+									      : ary_try_alloc(size);
 
 	has_failed = has_failed || pointer == NULL;
 	return pointer;
@@ -27,6 +30,13 @@ void ary_json_guard_begin(void)
 {
 	has_failed = false;
 	is_guarded = true;
+	allocations_left = UINT64_MAX;
+}
+
+/* An allocation has about 100 bytes, so the tree gets a fifth of the cap, and at most 100 MiB. */
+void ary_json_guard_limit_change(void)
+{
+	allocations_left = ary_memory_fit(ARY_MEMORY_BODIES, UINT64_C(512) << 20) / 512;
 }
 
 void ary_json_guard_end(void)

@@ -11,6 +11,11 @@
 #include <stdbool.h>
 
 void ary_json_guard_begin(void);
+
+/* Limits the allocations of the current guard, which parses one change. A tree of small values
+ * takes 80 times the memory of its text. Only unknown or invalid fields can reach the limit. */
+void ary_json_guard_limit_change(void);
+
 void ary_json_guard_end(void);
 
 /* Whether an allocation of jansson has failed since this thread's last guard began. */

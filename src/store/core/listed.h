@@ -7,6 +7,7 @@
 #ifndef ARY_STORE_CORE_LISTED_H
 #define ARY_STORE_CORE_LISTED_H
 
+#include "base/memory/charge.h"
 #include "index/index.h"
 #include "log/segment.h"
 #include "store/store.h"
@@ -30,5 +31,14 @@ ARY_MUST_CHECK enum ary_status ary_listed_read(struct ary_segment *segment, stru
 ARY_MUST_CHECK enum ary_status ary_store_get_listed(struct ary_store *store, struct ary_bytes key,
 						    const struct ary_entry *entry, bool may_block,
 						    struct ary_value *out, struct ary_error *err);
+
+/* Raises CHARGE to the memory that a read of ENTRY takes, unless the record is short. BUSY. */
+ARY_MUST_CHECK enum ary_status ary_listed_charge(const struct ary_entry *entry,
+						 struct ary_charge *charge, struct ary_error *err);
+
+/* As ary_store_get, after ary_listed_charge for the entry of KEY. */
+ARY_MUST_CHECK enum ary_status ary_listed_get_charged(struct ary_store *store, struct ary_bytes key,
+						      struct ary_charge *charge,
+						      struct ary_value *out, struct ary_error *err);
 
 #endif

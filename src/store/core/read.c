@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/memory/memory.h"
 #include "log/record.h"
 #include "store/core/apply.h"
 #include "store/core/listed.h"
@@ -13,6 +14,12 @@
 #include "store/core/state.h"
 #include "store/core/upload.h"
 #include "store/store.h"
+
+enum {
+	SHORT_RECORD_BYTES = 16 * 1024,
+	/* An event loop reads without a charge, but at most this fraction of the memory cap. */
+	WARM_DIVISOR = 64,
+};
 
 bool ary_listed_ref_segment(struct ary_store *store, struct ary_bytes key, struct ary_entry *entry,
 			    struct ary_segment **segment)
@@ -53,6 +60,9 @@ enum ary_status ary_listed_read(struct ary_segment *segment, struct ary_bytes ke
 				const struct ary_entry *entry, bool may_block,
 				struct ary_value *value, struct ary_error *err)
 {
+	if (entry->location.size > SHORT_RECORD_BYTES && !may_block &&
+	    entry->location.size > ary_memory_cap(ARY_MEMORY_BODIES) / WARM_DIVISOR)
+		return ary_fail(err, ARY_WOULD_BLOCK, "the record needs a charge");
 	enum ary_status status =
 		ary_store_read_line(segment, &entry->location, may_block, &value->line, err);
 	if (status != ARY_OK)
@@ -169,6 +179,28 @@ enum ary_status ary_store_get(struct ary_store *store, struct ary_bytes key, str
 			      struct ary_error *err)
 {
 	return get(store, key, &(struct read_options){.may_block = true}, out, err);
+}
+
+enum ary_status ary_listed_charge(const struct ary_entry *entry, struct ary_charge *charge,
+				  struct ary_error *err)
+{
+	uint64_t bytes = entry->location.size;
+
+	/* The line, and the value that its base64 decodes to. */
+	return bytes > SHORT_RECORD_BYTES ? ary_charge_raise(charge, bytes + bytes / 4 * 3, err)
+					  : ARY_OK;
+}
+
+enum ary_status ary_listed_get_charged(struct ary_store *store, struct ary_bytes key,
+				       struct ary_charge *charge, struct ary_value *out,
+				       struct ary_error *err)
+{
+	struct ary_entry entry;
+	enum ary_status status = ARY_OK;
+
+	if (charge->budget != NULL && ary_index_get(store->index, key, &entry))
+		status = ary_listed_charge(&entry, charge, err);
+	return status == ARY_OK ? ary_store_get(store, key, out, err) : status;
 }
 
 enum ary_status ary_read_reuse_get(struct ary_store *store, struct ary_bytes key,

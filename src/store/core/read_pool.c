@@ -42,12 +42,14 @@ uint64_t ary_read_pool_feeds_max(void)
 	return ary_memory_default_cap(ARY_MEMORY_WATCHERS) / FEED_BYTES;
 }
 
+/* Each slot needs a thread, and a page also has a MiB or two of text. */
 static size_t slots_max(size_t class)
 {
-	if (class == ARY_READ_FEED)
-		return (size_t)ary_min_u64(ARY_READ_BULK_SLOTS,
-					   ary_max_u64(ary_read_pool_feeds_max(), 1));
-	return class == ARY_READ_RECORD ? ARY_READ_SLOTS : ARY_READ_BULK_SLOTS;
+	uint64_t cap_mib = ary_memory_cap(ARY_MEMORY_BODIES) >> 20;
+	if (class == ARY_READ_RECORD)
+		return (size_t)ary_min_u64(cap_mib, ARY_READ_SLOTS);
+	uint64_t slots = class == ARY_READ_FEED ? ary_read_pool_feeds_max() : cap_mib / 8;
+	return (size_t)ary_min_u64(ary_max_u64(slots, 1), ARY_READ_BULK_SLOTS);
 }
 
 /* Returns a queue whose first job may start now, within the limits on running jobs. Returns NULL if

@@ -3,6 +3,9 @@
  * have left. For a cold read, the loop gets WOULD_BLOCK, and submits a job to a pool of reader
  * threads. So no event loop waits for the disk.
  *
+ * While memory is short, there are fewer slots. A long record then counts as cold, so that it is
+ * charged before it is read (listed.h).
+ *
  * A job holds a slot from the start of its run until its owner has taken the result. So the slots
  * also limit the memory of results. Threads start when they are first needed.
  *

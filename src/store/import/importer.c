@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/memory/charge.h"
 #include "base/memory/memory.h"
 #include "base/number.h"
 #include "change/restoring.h"
@@ -37,8 +38,15 @@ enum ary_status ary_importer_charge(struct ary_importer *importer, uint64_t byte
 	const struct ary_importer_options *options = &importer->options;
 	if (options->budget == NULL)
 		return ARY_OK;
-	if (!ary_budget_take(options->budget, bytes))
-		return ary_fail(err, ARY_BUSY, "too many bytes are being received or sent");
+	if (!ary_budget_take(options->budget, bytes)) {
+		struct ary_charge more = {.budget = options->budget,
+					  .other_bytes = importer->charged_bytes};
+		/* Only a long line may overdraw, because the body timeout ends it. */
+		if (importer->line_bytes == 0)
+			return ary_fail(err, ARY_BUSY, "too many bytes are being received or sent");
+		if (ary_charge_raise(&more, bytes, err) != ARY_OK)
+			return ARY_BUSY;
+	}
 	importer->charged_bytes += bytes;
 	if (options->caller_bytes == NULL ||
 	    atomic_fetch_add(options->caller_bytes, bytes) + bytes <= options->caller_bytes_max)

@@ -39,6 +39,7 @@ struct ary_importer_slot {
 	/* The write removes a key that was not set again after a Reset. It happens only if the key
 	 * still has the seq `if_seq`. */
 	bool is_swept;
+	bool is_charged; /* `bytes` exceed the window, and are charged until the write is done */
 	struct ary_importer_slot *next; /* in a list of free slots */
 };
 

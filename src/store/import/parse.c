@@ -8,14 +8,17 @@
 #include "store/import/importer_private.h"
 
 enum {
-	/* A line longer than this is charged to the memory budget, and its memory is freed after
-	 * use. */
-	SHORT_LINE_BYTES = 256 * 1024,
 	/* A long line is in memory three times: as it arrived, decoded, and in its write. */
 	LINE_COPIES = 3,
 	/* After decoding this much compressed input, the thread yields to other clients. */
 	STEP_BYTES = 1024 * 1024,
 };
+
+/* A line longer than this is charged to the memory budget, and its memory is freed after use. */
+static uint64_t short_line_bytes(const struct ary_importer *importer)
+{
+	return importer->base_bytes / 16;
+}
 
 /* Returns the number of the input line in which the next JSON object begins. */
 static uint64_t next_line(const struct ary_importer *importer)
@@ -33,12 +36,8 @@ static enum ary_status reserve_line(struct ary_importer *importer, size_t more,
 	if (needed > ARY_CHANGE_LINE_BYTES_MAX)
 		return ary_fail(err, ARY_TOO_LARGE, "the line is longer than %d bytes",
 				ARY_CHANGE_LINE_BYTES_MAX);
-	if (needed <= line->capacity)
-		return ARY_OK;
-	size_t capacity = needed > 2 * line->capacity ? needed : 2 * line->capacity;
-	if (capacity > ARY_CHANGE_LINE_BYTES_MAX)
-		capacity = ARY_CHANGE_LINE_BYTES_MAX;
-	uint64_t bytes = capacity > SHORT_LINE_BYTES ? (uint64_t)capacity * LINE_COPIES : 0;
+	/* The spare capacity of a long line is never touched, so it takes no memory. */
+	uint64_t bytes = needed > short_line_bytes(importer) ? (uint64_t)needed * LINE_COPIES : 0;
 	if (bytes > importer->line_bytes) {
 		enum ary_status status =
 			ary_importer_charge(importer, bytes - importer->line_bytes, err);
@@ -46,7 +45,7 @@ static enum ary_status reserve_line(struct ary_importer *importer, size_t more,
 			return status;
 		importer->line_bytes = bytes;
 	}
-	if (!ary_buf_reserve(line, capacity - line->size))
+	if (!ary_buf_reserve(line, more))
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for a line");
 	return ARY_OK;
 }
@@ -68,9 +67,9 @@ static bool buffer(struct ary_importer *importer, struct ary_bytes bytes)
 static void clear_line(struct ary_importer *importer)
 {
 	importer->line.size = 0;
-	if (importer->line.capacity > SHORT_LINE_BYTES)
+	if (importer->line.capacity > short_line_bytes(importer))
 		ary_buf_release(&importer->line);
-	if (importer->scratch.capacity > SHORT_LINE_BYTES)
+	if (importer->scratch.capacity > short_line_bytes(importer))
 		ary_buf_release(&importer->scratch);
 	if (importer->line_bytes > 0)
 		ary_importer_refund(importer, importer->line_bytes);

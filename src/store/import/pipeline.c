@@ -205,6 +205,8 @@ static void on_write_done(struct ary_write *write)
 		ary_placement_step_release(&slot->step);
 	if (slot->bytes.capacity > RETAINED_BYTES_MAX)
 		ary_buf_release(&slot->bytes);
+	if (slot->is_charged)
+		ary_budget_give(importer->options.budget, bytes);
 	ary_mutex_lock(&results->lock);
 	note_result_locked(results, slot);
 	if (!has_succeeded(slot))
@@ -236,6 +238,10 @@ void ary_importer_submit(struct ary_importer *importer, struct ary_importer_slot
 {
 	slot->write.position = ++importer->sent_count;
 	importer->sent_bytes += slot->bytes.size;
+	slot->is_charged = importer->options.budget != NULL &&
+			   importer->sent_bytes - importer->seen_bytes > window_bytes(importer);
+	if (slot->is_charged)
+		ary_budget_charge(importer->options.budget, slot->bytes.size);
 	slot->write.may_restore = ary_importer_allows_all(importer);
 	if (!slot->write.may_restore)
 		slot->write.source_seq = 0;

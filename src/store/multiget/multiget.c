@@ -101,7 +101,9 @@ static enum ary_status visit(struct snapshot *snapshot, const struct pin *pin,
 	enum ary_status status = ARY_OK;
 
 	value->upload = pin->upload;
-	if (!get->omits_values)
+	if (!get->omits_values && get->charge != NULL)
+		status = ary_listed_charge(&pin->entry, get->charge, err);
+	if (!get->omits_values && status == ARY_OK)
 		status = ary_listed_read(pin->segment, key, &pin->entry, !get->is_nonblocking,
 					 value, err);
 	if (!get->omits_values && status != ARY_WOULD_BLOCK)

@@ -11,6 +11,7 @@
 #ifndef ARY_STORE_MULTIGET_MULTIGET_H
 #define ARY_STORE_MULTIGET_MULTIGET_H
 
+#include "base/memory/charge.h"
 #include "store/store.h"
 
 enum { ARY_MULTIGET_KEYS_MAX = 1000 };
@@ -25,6 +26,7 @@ struct ary_multiget {
 	bool omits_values; /* only find out which keys exist, and read no record */
 	/* For event loops: fail with WOULD_BLOCK if a record is not in the page cache. */
 	bool is_nonblocking;
+	struct ary_charge *charge; /* raised before each read; NULL: no limit */
 	ary_multiget_visit visit;
 	void *context;
 	struct ary_bytes failed_key; /* a result: the key whose record could not be read */
@@ -32,7 +34,7 @@ struct ary_multiget {
 
 /* Visits the keys of GET that have a value, in the order of `keys`. A repeated key is visited once.
  * TOO_LARGE: there are more than ARY_MULTIGET_KEYS_MAX keys. CANCELLED: the visitor returned false.
- * Fails also with WOULD_BLOCK, IO, CORRUPT or NO_MEMORY, perhaps after some visits. */
+ * Fails also with WOULD_BLOCK, BUSY, IO, CORRUPT or NO_MEMORY, perhaps after some visits. */
 ARY_MUST_CHECK enum ary_status ary_multiget_read(struct ary_store *store, struct ary_multiget *get,
 						 struct ary_error *err);
 

@@ -7,6 +7,7 @@
 #include "change/merge_patch.h"
 #include "store/commit/precondition.h"
 #include "store/commit/quota.h"
+#include "store/core/listed.h"
 #include "store/core/state.h"
 #include "store/core/upload.h"
 
@@ -16,6 +17,10 @@
 
 static enum ary_status read_parts(struct ary_update_round *round, struct ary_error *err)
 {
+	if (ary_charge_raise(&round->charge,
+			     ary_value_memory_bytes(&round->read) + round->read.size,
+			     err) != ARY_OK)
+		return ARY_BUSY;
 	while (round->parts.size < round->read.size) {
 		struct ary_bytes part;
 		enum ary_status status =
@@ -30,10 +35,12 @@ static enum ary_status read_parts(struct ary_update_round *round, struct ary_err
 }
 
 enum ary_status ary_update_round_init(struct ary_update_round *round, struct ary_store *store,
-				      struct ary_bytes key, struct ary_error *err)
+				      struct ary_bytes key, struct ary_budget *budget,
+				      struct ary_error *err)
 {
-	*round = (struct ary_update_round){.write = {.key = key}};
-	enum ary_status status = ary_store_get(store, key, &round->read, err);
+	*round = (struct ary_update_round){.write = {.key = key}, .charge = {.budget = budget}};
+	enum ary_status status =
+		ary_listed_get_charged(store, key, &round->charge, &round->read, err);
 	if (status != ARY_OK)
 		return status == ARY_NOT_FOUND ? ARY_OK : status;
 	round->exists = true;
@@ -50,6 +57,7 @@ void ary_update_round_release(struct ary_update_round *round)
 	if (round->read_seq != 0)
 		ary_value_release(&round->read);
 	ary_buf_release(&round->parts);
+	ary_charge_lower(&round->charge, 0);
 }
 
 /* ---- Computing ---- */
@@ -115,21 +123,29 @@ static enum ary_status increment(const struct ary_update_round *round, struct ar
 	return ARY_OK;
 }
 
-static enum ary_status merge(const struct ary_update_round *round, struct ary_write *write)
+static enum ary_status merge(struct ary_update_round *round, struct ary_write *write)
 {
 	struct ary_error *err = &write->error;
 
 	if (round->write.attributes.encoding.size > 0)
 		return refuse(write, ARY_UPDATE_NOT_JSON,
 			      ary_fail(err, ARY_INVALID, "the value has a Content-Encoding"));
-	enum ary_status status = ary_merge_patch_apply(round->write.value, write->value,
-						       ARY_UPDATE_BYTES_MAX, &write->update->result,
-						       err);
+	struct ary_bytes target = round->write.value;
+	uint64_t read_bytes = round->charge.bytes;
+
+	round->charge.other_bytes = write->value.size + ary_min_u64(target.size + write->value.size,
+								    ARY_UPDATE_BYTES_MAX);
+	enum ary_status status = ary_charge_raise(
+		&round->charge, read_bytes + ary_merge_patch_work_bytes(target, write->value), err);
+	if (status == ARY_OK)
+		status = ary_merge_patch_apply(target, write->value, ARY_UPDATE_BYTES_MAX,
+					       &write->update->result, err);
+	ary_charge_lower(&round->charge, read_bytes);
 	return status == ARY_INVALID ? refuse(write, ARY_UPDATE_NOT_JSON, status) : status;
 }
 
-/* Computes the `result` of the update WRITE, and changes nothing in ROUND. */
-static enum ary_status compute(const struct ary_update_round *round, struct ary_write *write)
+/* Computes the `result` of the update WRITE, and leaves ROUND as it was. */
+static enum ary_status compute(struct ary_update_round *round, struct ary_write *write)
 {
 	const struct ary_key_state state = {.exists = round->exists, .seq = round->read_seq};
 	enum ary_status status = ary_precondition_check(write, state);

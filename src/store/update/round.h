@@ -6,13 +6,15 @@
 #ifndef ARY_STORE_UPDATE_ROUND_H
 #define ARY_STORE_UPDATE_ROUND_H
 
+#include "base/memory/charge.h"
 #include "store/update/update.h"
 
 struct ary_update_round {
 	struct ary_write write;	 /* a Set or a Check; pinned to `read_seq` */
 	struct ary_write *fence; /* the Check of a fenced update, which follows `write`; or NULL */
 	struct ary_write_timing timing;
-	uint64_t read_seq; /* the revision that the round has read; 0: the key was missing */
+	uint64_t read_seq;	  /* the revision that the round has read; 0: the key was missing */
+	struct ary_charge charge; /* for `read` and `parts`, and during a merge for its work */
 	struct ary_value read;
 	struct ary_buf parts; /* the bytes of `read`, if it is stored in parts */
 	/* The value after the updates so far is in `write`. */
@@ -23,9 +25,11 @@ struct ary_update_round {
 };
 
 /* Begins ROUND by reading KEY, which it borrows. This may wait for the disk. Fails as ary_store_get
- * does, except that KEY may be missing. Release ROUND in any case. */
+ * does, except that KEY may be missing. BUSY: BUDGET, which may be NULL, has no room.
+ * Release ROUND in any case. */
 ARY_MUST_CHECK enum ary_status ary_update_round_init(struct ary_update_round *round,
 						     struct ary_store *store, struct ary_bytes key,
+						     struct ary_budget *budget,
 						     struct ary_error *err);
 
 /* Applies the update WRITE, or refuses it, and sets its status. ROUND borrows WRITE. */

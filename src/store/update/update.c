@@ -54,7 +54,8 @@ TAILQ_HEAD(queue_list, queue);
 LIST_HEAD(bucket, queue);
 
 struct ary_updater {
-	struct ary_mutex lock; /* guards all that follows, and the queues */
+	_Atomic(struct ary_budget *) budget; /* NULL: no limit */
+	struct ary_mutex lock;		     /* guards all that follows, and the queues */
 	struct ary_cond work;
 	struct queue_list ready;
 	struct queue_list gathering; /* in the order in which they began to */
@@ -252,7 +253,8 @@ static void begin_round(struct queue *queue)
 	struct ary_update_round *round = &queue->round;
 	struct update_list taken = STAILQ_HEAD_INITIALIZER(taken);
 	struct ary_error err;
-	enum ary_status status = ary_update_round_init(round, store, key_of(queue), &err);
+	enum ary_status status = ary_update_round_init(round, store, key_of(queue),
+						       atomic_load(&store->updater->budget), &err);
 
 	ary_mutex_lock(&store->updater->lock);
 	STAILQ_CONCAT(&taken, &queue->waiting);
@@ -410,6 +412,11 @@ uint64_t ary_update_expected_bytes(struct ary_store *store, struct ary_bytes key
 	return ary_index_get(store->index, key, &entry)
 		       ? ary_min_u64(entry.location.size, ARY_UPDATE_BYTES_MAX)
 		       : 0;
+}
+
+void ary_update_set_budget(struct ary_store *store, struct ary_budget *budget)
+{
+	atomic_store(&store->updater->budget, budget);
 }
 
 void ary_update_submit(struct ary_store *store, struct ary_write *write)

@@ -20,6 +20,7 @@
 
 #include <sys/queue.h>
 
+#include "base/budget.h"
 #include "store/store.h"
 
 enum {
@@ -62,7 +63,8 @@ enum ary_update_refusal {
  * - NOT_FOUND: a touch or a merge of a missing key.
  * - INVALID: `refusal` says why.
  * - TOO_LARGE: the value or the result is above ARY_UPDATE_BYTES_MAX, the store's limit or `quota`.
- * - BUSY: other writes of the key came between for ARY_UPDATE_CONFLICT_MS.
+ * - BUSY: other writes of the key came between for ARY_UPDATE_CONFLICT_MS, or the memory budget has
+ *   no room.
  * - UNSUPPORTED: the leader of the cluster is of a version without updates, or fenced ones.
  * After OK or INVALID, the write's `attributes.expires_ms` is when the value expires, or 0. */
 struct ary_update {
@@ -94,6 +96,10 @@ ARY_MUST_CHECK bool ary_update_parse_counter(struct ary_bytes text, int64_t *out
 /* Returns about how many bytes of KEY's value a merge would copy to its result. Reads only the
  * index. */
 uint64_t ary_update_expected_bytes(struct ary_store *store, struct ary_bytes key);
+
+/* From now on, rounds charge BUDGET for the value that they read and for their merges. The
+ * submitter accounts for the patch and the result. Borrows BUDGET while updates are in progress. */
+void ary_update_set_budget(struct ary_store *store, struct ary_budget *budget);
 
 /* As ary_store_submit, for a WRITE with ARY_WRITE_UPDATE. Its `done` may run on any thread. */
 void ary_update_submit(struct ary_store *store, struct ary_write *write);

@@ -224,6 +224,24 @@ static bool stream(struct ary_api *api, struct api_request *request)
 	return true;
 }
 
+static void answer(struct ary_api *api, struct api_request *request)
+{
+	struct ary_call *call = &request->call;
+
+	switch (ary_api_begin(api, call)) {
+	case ARY_STEP_HIJACK: /* as if the client had left at once */
+		ary_budget_give(ary_api_watchers(api), 1);
+		return;
+	case ARY_STEP_RESPOND:
+		return;
+	default:
+		break;
+	}
+	do
+		launch(api, request);
+	while (ary_api_finish(api, call) == ARY_STEP_PARK);
+}
+
 static void carry_out(struct ary_api *api, struct api_request *request)
 {
 	struct ary_call *call = &request->call;
@@ -243,18 +261,10 @@ static void carry_out(struct ary_api *api, struct api_request *request)
 		ary_api_refuse_body(api, call, ARY_NO_MEMORY);
 		return;
 	}
-	switch (ary_api_begin(api, call)) {
-	case ARY_STEP_HIJACK: /* as if the client had left at once */
-		ary_budget_give(ary_api_watchers(api), 1);
-		return;
-	case ARY_STEP_RESPOND:
-		return;
-	default:
-		break;
-	}
-	do
-		launch(api, request);
-	while (ary_api_finish(api, call) == ARY_STEP_PARK);
+	/* As the http layer does: a transaction gives its body back early. */
+	ary_budget_charge(ary_api_flight_bytes(api), call->body.capacity);
+	answer(api, request);
+	ary_budget_give(ary_api_flight_bytes(api), call->body.capacity);
 }
 
 /* The first header NAME of RESPONSE, or an empty one. */

@@ -1,0 +1,169 @@
+/* SPDX-License-Identifier: MIT */
+/* Promise: with little memory, the largest requests work one at a time. Beside others they get 503
+ * for their working memory, and small requests go on. All memory comes back. */
+/* Tier: asan */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/bytes.h"
+#include "lib/http/rest.h"
+#include "lib/http/wire.h"
+#include "lib/test.h"
+
+enum { MIB = 1024 * 1024, UPLOADS = 5 };
+
+/* The budget of requests is then about 10 MiB. */
+static int setup(void **state)
+{
+	static const char *const options[] = {"--memory-bytes=16M", "--durability=never", NULL};
+
+	*state = rest_start(options);
+	return 0;
+}
+
+GROUP(setup, rest_teardown);
+
+static void add(struct ary_buf *text, const char *words, size_t count)
+{
+	for (size_t i = 0; i < count; i++)
+		assert_true(ary_buf_append(text, ary_bytes_of(words)));
+}
+
+/* Appends a Set of the key "k" and NUMBER, whose value has BYTES. */
+static void add_set(struct ary_buf *text, int number, int bytes)
+{
+	assert_true(ary_buf_printf(text, "{\"cmd\":\"Set\",\"key\":\"k%d\",\"value\":\"%*s\"}",
+				   number, bytes, ""));
+}
+
+static struct ary_buf transaction(int count, int value_bytes)
+{
+	struct ary_buf text = {0};
+
+	for (int i = 0; i < count; i++) {
+		add(&text, i == 0 ? "[" : ",", 1);
+		add_set(&text, i, value_bytes);
+	}
+	add(&text, "]", 1);
+	return text;
+}
+
+static struct ary_buf line(int value_bytes)
+{
+	struct ary_buf text = {0};
+
+	add_set(&text, 0, value_bytes);
+	return text;
+}
+
+static struct ary_buf document(unsigned members)
+{
+	struct ary_buf text = {0};
+
+	for (unsigned i = 0; i < members; i++)
+		assert_true(ary_buf_printf(&text, "%c\"%x\":1", i == 0 ? '{' : ',', i));
+	add(&text, "}", 1);
+	return text;
+}
+
+/* Takes BODY, and returns the status. */
+static long ask(struct rest *rest, const char *method, const char *target, struct ary_buf body)
+{
+	static const char *const headers[] = {"Content-Type: application/json", NULL};
+	const struct client_request request = {.method = method,
+					       .target = target,
+					       .headers = headers,
+					       .body = body.data,
+					       .body_size = body.size,
+					       .has_body = true};
+	struct client_reply reply;
+	long status = client_send(rest->client, &request, &reply);
+
+	client_reply_release(&reply);
+	ary_buf_release(&body);
+	return status;
+}
+
+/* Lets uploads that send nothing hold a MiB each. */
+static void hold(struct rest *rest, int fds[UPLOADS])
+{
+	static const char head[] =
+		"PUT /keys/held HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: 9000000\r\n\r\n";
+
+	rest_expect_flight(rest, 0);
+	for (int i = 0; i < UPLOADS; i++) {
+		fds[i] = wire_open(rest->server->port);
+		assert_true(wire_send(fds[i], head, strlen(head)));
+	}
+	rest_expect_flight(rest, (uint64_t)UPLOADS * MIB);
+}
+
+TEST(working_memory_counts_and_fits_alone)
+{
+	static const char *const reads[] = {"/keys/k0", "/keys?prefix=k0", "/keys?key=k0"};
+	struct rest *rest = *state;
+	int fds[UPLOADS];
+
+	assert_int_equal(ask(rest, "PUT", "/keys/doc", document(110000)), 201);
+	assert_int_equal(ask(rest, "POST", "/changes", transaction(1, 4 * MIB - 40)), 200);
+	hold(rest, fds);
+	for (size_t i = 0; i < sizeof(reads) / sizeof(reads[0]); i++)
+		rest_expect(rest, "GET", reads[i], 503);
+	rest_expect(rest, "POST", "/keys/k0?incr", 503);
+	assert_int_equal(ask(rest, "PATCH", "/keys/doc", document(1)), 503);
+	assert_int_equal(ask(rest, "POST", "/changes", transaction(1, 2 * MIB)), 503);
+	rest_expect_put(rest, "/keys/small", "1", 1, 201);
+	for (int i = 0; i < UPLOADS; i++)
+		wire_close(fds[i]);
+	rest_expect_flight(rest, 0);
+	for (size_t i = 0; i < sizeof(reads) / sizeof(reads[0]); i++)
+		rest_expect(rest, "GET", reads[i], 200);
+	assert_int_equal(ask(rest, "PATCH", "/keys/doc", document(110000)), 200);
+	assert_int_equal(ask(rest, "POST", "/changes", transaction(10000, 380)), 200);
+	rest_expect(rest, "GET", "/changes?undo=1&prefix=k", 200);
+	rest_expect(rest, "DELETE", "/keys?prefix=k", 200);
+	rest_expect_flight(rest, 0);
+}
+
+TEST(a_long_old_value_keeps_its_attributes)
+{
+	struct rest *rest = *state;
+	struct ary_buf text = document(20000);
+	struct client_reply reply;
+	char header[CLIENT_HEADER_BYTES], target[64];
+
+	assert_int_equal(client_put(rest->client, "/keys/old", text.data, text.size,
+				    "Content-Type: a/b", &reply),
+			 201);
+	assert_non_null(client_header(&reply, "ETag", header));
+	(void)snprintf(target, sizeof(target), "/keys/old?at=%llu", strtoull(header + 1, NULL, 10));
+	client_reply_release(&reply);
+	rest_expect(rest, "DELETE", "/keys/old", 204);
+	rest_expect_value(rest, target, text.data, text.size);
+	assert_int_equal(client_ask(rest->client, "GET", target, NULL, &reply), 200);
+	assert_string_equal(client_header(&reply, "Content-Type", header), "a/b");
+	client_reply_release(&reply);
+	ary_buf_release(&text);
+}
+
+TEST(a_long_line_fits_up_to_the_overdraft)
+{
+	struct rest *rest = *state;
+
+	assert_int_equal(ask(rest, "POST", "/changes", line(6 * MIB)), 200);
+	assert_int_equal(ask(rest, "POST", "/changes", line(8 * MIB)), 503);
+	rest_expect_flight(rest, 0);
+}
+
+TEST(a_change_cannot_build_a_large_tree)
+{
+	for (size_t count = 1000; count <= 100000; count *= 100) {
+		struct ary_buf text = {0};
+
+		add(&text, "{\"cmd\":\"Rm\",\"key\":\"k\",\"notes\":[", 1);
+		add(&text, "{},", count);
+		add(&text, "{}]}", 1);
+		assert_int_equal(ask(*state, "POST", "/changes", text), count == 1000 ? 200 : 503);
+	}
+}
