@@ -5,6 +5,8 @@ Each case is one test."""
 import collections
 import concurrent.futures
 import contextlib
+import functools
+import os
 import pathlib
 import random
 import re
@@ -163,9 +165,8 @@ class Case:
     def fill(self):
         count = self.keys_in(2 * MIB)
         if self.is_cache:
-            while self.filled < self.keys_in(self.limit):
+            while self.ask("GET", "/stats").expect(200).json()["evicted"] < 2 * count:
                 assert self.add_keys(count), "the cache refuses keys"
-            assert self.ask("GET", "/stats").json()["evicted"] > 0, "the cache evicts nothing"
             self.ask("PUT", SHARED_KEY, SHARED_VALUE).expect(201, 204)
         else:
             while count > 0:
@@ -316,7 +317,7 @@ def passes(program, seed, rounds, name):
     try:
         with contextlib.ExitStack() as cleanup, Site(program) as site:
             Case(site, cleanup, name, seed).run(rounds)
-    except AssertionError as error:
+    except Exception as error:
         traceback.print_exc(file=sys.stdout)
         print(f"seed {seed} FAILED: {name}: {error}", flush=True)
         return False
@@ -334,13 +335,15 @@ def find_disk():
 
 def main(program, seed, rounds, *names):
     try:
-        tempfile.tempdir = find_disk()
+        os.environ["TMPDIR"] = find_disk()
         with contextlib.ExitStack() as cleanup:
             subprocess.run(Container(cleanup, "trial", 64 * MIB).wrap("true"), check=True)
     except (OSError, subprocess.CalledProcessError) as error:
         print(f"skipped: cannot make a container: {error}")
         return 0
-    verdicts = [passes(program, seed, int(rounds), name) for name in names]
+    # Two cases at once, as each mostly waits for its CPU quota.
+    with concurrent.futures.ProcessPoolExecutor(2, max_tasks_per_child=1) as pool:
+        verdicts = list(pool.map(functools.partial(passes, program, seed, int(rounds)), names))
     print(f"{sum(verdicts)} passed, {verdicts.count(False)} failed")
     return not all(verdicts)
 
