@@ -8,8 +8,6 @@
 #include <string.h>
 
 #include "base/alloc.h"
-#include "base/memory/charge.h"
-#include "base/memory/memory.h"
 #include "base/number.h"
 #include "change/restoring.h"
 #include "store/commit/precondition.h"
@@ -25,47 +23,7 @@ enum {
 	RESET_BYTES_MAX = 256 * 1024,
 };
 
-/* ---- Memory ---- */
-
-uint64_t ary_importer_base_bytes(void)
-{
-	return ary_min_u64(ARY_IMPORTER_BASE_BYTES, ary_memory_cap(ARY_MEMORY_BODIES) / 8);
-}
-
-enum ary_status ary_importer_charge(struct ary_importer *importer, uint64_t bytes,
-				    struct ary_error *err)
-{
-	const struct ary_importer_options *options = &importer->options;
-	if (options->budget == NULL)
-		return ARY_OK;
-	if (!ary_budget_take(options->budget, bytes)) {
-		struct ary_charge more = {.budget = options->budget,
-					  .other_bytes = importer->charged_bytes};
-		/* Only a long line may overdraw, because the body timeout ends it. */
-		if (importer->line_bytes == 0)
-			return ary_fail(err, ARY_BUSY, "too many bytes are being received or sent");
-		if (ary_charge_raise(&more, bytes, err) != ARY_OK)
-			return ARY_BUSY;
-	}
-	importer->charged_bytes += bytes;
-	if (options->caller_bytes == NULL ||
-	    atomic_fetch_add(options->caller_bytes, bytes) + bytes <= options->caller_bytes_max)
-		return ARY_OK;
-	ary_importer_refund(importer, bytes);
-	return ary_fail(err, ARY_BUSY,
-			"the imports of one token for a prefix may hold %" PRIu64 " bytes",
-			options->caller_bytes_max);
-}
-
-void ary_importer_refund(struct ary_importer *importer, uint64_t bytes)
-{
-	if (importer->options.budget == NULL)
-		return;
-	ary_budget_give(importer->options.budget, bytes);
-	if (importer->options.caller_bytes != NULL)
-		atomic_fetch_sub(importer->options.caller_bytes, bytes);
-	importer->charged_bytes -= bytes;
-}
+/* ---- Opening and freeing ---- */
 
 enum ary_status ary_importer_open(const struct ary_importer_options *options,
 				  struct ary_importer **out, struct ary_error *err)
