@@ -42,9 +42,10 @@ def set_lines(keys, value):
 @contextlib.contextmanager
 def repeating(steps, pause):
     """Repeats each of STEPS in a thread of its own. Only the first failure is reported."""
-    done, failed = threading.Event(), threading.Event()
+    begun, done, failed = threading.Event(), threading.Event(), threading.Event()
 
     def repeat(step):
+        begun.wait()
         try:
             while not done.wait(pause):
                 step()
@@ -56,6 +57,7 @@ def repeating(steps, pause):
     threads = [threading.Thread(target=repeat, args=[step], daemon=True) for step in steps]
     for thread in threads:
         thread.start()
+    begun.set()
     try:
         yield
     except BaseException:
@@ -107,8 +109,8 @@ class Case:
             return retry(f"{method} {target}", lambda: caller.ask(method, target, body, headers))
 
     def run(self, rounds):
-        with repeating([node.probe for node in self.nodes], 0.25), \
-                repeating([node.sample for node in self.nodes], 0.02):
+        with repeating([node.probe for node in self.nodes], 1), \
+                repeating([node.sample for node in self.nodes], 0.05):
             self.run_phases(self.start, self.fill)
             with repeating([user.step for user in self.users], 0):
                 for _ in range(rounds):

@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: MIT
 """A server in a container, and requests to a server that may be overloaded or down."""
 import contextlib
+import subprocess
 import time
 
 from client import Client, Closed, CutOff, Request
 from failures import PATIENCE_SECONDS, check_threads
-from nodes import ADMIN, HOST, PORTS, Node
+from nodes import ADMIN, HOST, Node, next_address
 
 MIB = 1 << 20
 FULL = "507 memory-full"
@@ -17,7 +18,7 @@ class Contained(Node):
     def __init__(self, site, name, container, *options):
         super().__init__(site, name, *options)
         self.container = container
-        self.prober = Client(next(PORTS), HOST, PROBE_TIMEOUT_SECONDS)
+        self.probe_address = next_address()
         self.probed = None  # the process that must answer probes
         self.slowest_probe = 0
         self.peak = 0, 0  # of Container.unreclaimable()
@@ -26,7 +27,7 @@ class Contained(Node):
         """Without the options by which other tests depart from the defaults."""
         return self.container.wrap(
             self.program, "serve", "--dir", self.dir, "--listen", self.address, "--tokens",
-            self.site.tokens, "--probe-listen", "%s:%d" % self.prober.address, *self.options)
+            self.site.tokens, "--probe-listen", self.probe_address, *self.options)
 
     def start(self):
         self.probed = super().start().wait_for_event("listening_for_probes").process
@@ -40,18 +41,16 @@ class Contained(Node):
             assert not self.container.oom_kills(), f"{self.name} is killed for lack of memory"
 
     def probe(self):
-        """As a kubelet, on a new connection."""
-        process, start = self.probed, time.monotonic()
+        """With curl, because a thread of this busy process could itself be seconds late."""
+        process = self.probed
         if not process:
             return
-        try:
-            with contextlib.closing(self.prober):
-                result = self.prober.send(Request("GET", "/livez")).status
-        except (OSError, Closed) as error:
-            result = error
+        done = subprocess.run(
+            ["curl", "-qfsSo/dev/null", f"-m{PROBE_TIMEOUT_SECONDS}", "-w%{time_total}",
+             f"http://{self.probe_address}/livez"], env=self.site.env, capture_output=True)
         if self.probed is process:
-            assert result == 200, f"/livez of {self.name} gives {result!r}"
-            self.slowest_probe = max(self.slowest_probe, time.monotonic() - start)
+            assert done.returncode == 0, f"/livez of {self.name} fails: {done.stderr.decode()}"
+            self.slowest_probe = max(self.slowest_probe, float(done.stdout))
 
     def sample(self):
         self.peak = max(self.peak, self.container.unreclaimable(), key=sum)

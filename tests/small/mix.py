@@ -16,7 +16,7 @@ from nodes import ISSUER, json_lines
 
 USER_LINES = f"{ISSUER} write jwt users/{{sub}}/ value=2M\n{ISSUER} read jwt shared/\n"
 SHARED_KEY, SHARED_VALUE = "/keys/shared/large", bytes(range(251)) * 5000
-PAUSE_SECONDS_MAX = 2
+PAUSE_SECONDS_MAX = 4
 
 # A history query may read a whole segment, and all wait for one thread. Many would take minutes.
 history_turn = threading.Lock()
