@@ -5,9 +5,15 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/memory/memory.h"
+#include "base/number.h"
 #include "cluster/cluster_private.h"
 #include "log/filename.h"
 #include "store/update/update.h"
+
+/* How long a receiver waits for the commit thread to make room for entries. The sender would close
+ * a connection that takes no data for 3 seconds. */
+enum { ROOM_TIMEOUT_MS = 2000 };
 
 /* ---- Helpers for all threads ---- */
 
@@ -40,6 +46,15 @@ size_t ary_cluster_peer_of(struct ary_cluster *cluster, uint64_t id)
 		peer++;
 	ary_mutex_unlock(&cluster->lock);
 	return peer < ARY_PEERS_MAX ? peer : SIZE_MAX;
+}
+
+uint64_t ary_cluster_peer_bytes(const struct ary_cluster *cluster)
+{
+	uint64_t cap = ary_memory_cap(ARY_MEMORY_PEERS);
+
+	if (cap == UINT64_MAX)
+		return cap;
+	return cap / 2 / (ary_max_u64(ary_peers_count(cluster->peers), 2) - 1);
 }
 
 bool ary_cluster_computes_updates(struct ary_cluster *cluster, size_t peer)
@@ -177,35 +192,46 @@ static bool check_records(struct ary_inbound_message *inbound)
 	return is_good && seq == message->seq + message->count && batch <= seq;
 }
 
-static bool handle_raft_message(struct ary_cluster *cluster, size_t from, struct ary_bytes body)
+/* Backpressure: waits until the inbox has room for the BYTES of entries that INBOUND announces. The
+ * leader's heartbeats wait behind them, so a placeholder keeps this node from starting an election.
+ * False: the commit thread is stalled. */
+static bool wait_for_room(struct ary_cluster *cluster, const struct ary_inbound_message *inbound,
+			  size_t bytes)
+{
+	if (bytes == 0 || ary_inbox_has_room(&cluster->inbox, bytes))
+		return true;
+	struct ary_inbound_message *heartbeat = ARY_NEW(struct ary_inbound_message);
+	heartbeat->from = inbound->from;
+	heartbeat->message = inbound->message;
+	heartbeat->message.count = 0;
+	heartbeat->is_placeholder = true;
+	ary_cluster_enqueue(cluster, heartbeat);
+	return ary_inbox_wait_for_room(&cluster->inbox, bytes, ROOM_TIMEOUT_MS);
+}
+
+static bool handle_raft_message(struct ary_cluster *cluster, size_t from,
+				struct ary_frame_body *body)
 {
 	struct ary_inbound_message *inbound = ARY_NEW(struct ary_inbound_message);
-	struct ary_bytes lines;
-	bool is_good = ary_wire_read_message(body, &inbound->message, &lines) &&
-		       ary_buf_append(&inbound->lines, lines) && check_records(inbound);
+	bool is_good = ary_wire_read_message(body->start, &inbound->message, &body->start);
 
-	if (is_good) {
-		inbound->from = from;
-		inbound->message.peer_id = ary_cluster_id_at(cluster, from);
+	inbound->from = from;
+	inbound->message.peer_id = ary_cluster_id_at(cluster, from);
+	/* Skipped entries leave a gap, which makes the leader send them again. */
+	bool is_skipped = is_good && !wait_for_room(cluster, inbound, ary_frame_body_size(body));
+	if (is_good && !is_skipped && ary_frame_body_read(body, &inbound->lines) &&
+	    check_records(inbound)) {
 		ary_cluster_enqueue(cluster, inbound);
 		return true;
 	}
 	ary_inbound_message_free(inbound);
-	return false;
+	return is_skipped;
 }
 
-static bool handle_frame(void *context, size_t from, enum ary_frame_kind kind,
-			 struct ary_bytes body)
+static bool handle_whole_frame(struct ary_cluster *cluster, size_t from, enum ary_frame_kind kind,
+			       struct ary_bytes body)
 {
-	struct ary_cluster *cluster = context;
-
-	if (kind == ARY_FRAME_HELLO)
-		return ary_cluster_handle_hello(cluster, from, body);
-	if (ary_cluster_id_at(cluster, from) == 0)
-		return true;
 	switch (kind) {
-	case ARY_FRAME_RAFT:
-		return handle_raft_message(cluster, from, body);
 	case ARY_FRAME_CONFIRM_TERM:
 		return ary_read_index_handle_confirm(&cluster->read_index, from, body);
 	case ARY_FRAME_TERM_CONFIRMED:
@@ -214,8 +240,6 @@ static bool handle_frame(void *context, size_t from, enum ary_frame_kind kind,
 		return ary_read_index_handle_request(&cluster->read_index, from, body);
 	case ARY_FRAME_READ_INDEX_DONE:
 		return ary_read_index_handle_reply(&cluster->read_index, from, body);
-	case ARY_FRAME_WRITE:
-		return ary_forwards_handle_write(&cluster->forwards, from, body);
 	case ARY_FRAME_WRITE_DONE:
 		return ary_forwards_handle_result(&cluster->forwards, from, body);
 	case ARY_FRAME_PROGRESS:
@@ -232,6 +256,8 @@ static bool handle_frame(void *context, size_t from, enum ary_frame_kind kind,
 		ary_forwards_peer_lost(&cluster->forwards, from);
 		return true;
 	case ARY_FRAME_HELLO:
+	case ARY_FRAME_RAFT:
+	case ARY_FRAME_WRITE:
 	case ARY_FRAME_COPY:
 	case ARY_FRAME_COPY_HEAD:
 	case ARY_FRAME_FILE:
@@ -240,6 +266,28 @@ static bool handle_frame(void *context, size_t from, enum ary_frame_kind kind,
 	}
 	/* Ignore other frames: a later version may send kinds that we do not know. */
 	return true;
+}
+
+static bool handle_frame(void *context, size_t from, enum ary_frame_kind kind,
+			 struct ary_frame_body *body)
+{
+	struct ary_cluster *cluster = context;
+	struct ary_buf whole = {0};
+
+	if (kind == ARY_FRAME_HELLO)
+		return ary_cluster_handle_hello(cluster, from, body->start);
+	if (ary_cluster_id_at(cluster, from) == 0)
+		return true;
+	if (kind == ARY_FRAME_RAFT)
+		return handle_raft_message(cluster, from, body);
+	if (kind == ARY_FRAME_WRITE)
+		return ary_forwards_handle_write(&cluster->forwards, from, body);
+	if (body->unread_bytes == 0)
+		return handle_whole_frame(cluster, from, kind, body->start);
+	bool is_good = ary_frame_body_read(body, &whole) &&
+		       handle_whole_frame(cluster, from, kind, ary_buf_view(&whole));
+	ary_buf_release(&whole);
+	return is_good;
 }
 
 static void handle_lost(void *context, size_t to)

@@ -29,6 +29,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/budget.h"
 #include "cluster/transport/peers.h"
 #include "env/env.h"
 #include "log/members.h"
@@ -44,6 +45,9 @@ struct ary_cluster_options {
 	uint64_t election_ms;		/* Raft's election timeout */
 	uint64_t heartbeat_ms;
 	uint64_t catch_up_ms; /* how long a shutdown waits for followers to catch up */
+	/* The memory budget of the clients' requests; borrowed until the stop. With a memory cap,
+	 * the writes that peers forward are charged to it too. NULL: they are not. */
+	struct ary_budget *flight_bytes;
 	/* Called once, on any thread, if this node has fallen so far behind that it needs a
 	 * snapshot install (a new copy of the store). The caller stops everything and starts
 	 * again. */

@@ -109,9 +109,12 @@ struct ary_pipeline {
 	struct {
 		uint64_t last; /* seq of the last entry in this send */
 		uint64_t bytes;
+		uint64_t memory_bytes; /* `bytes`, without those that are streamed from the log */
 	} inflight[ARY_INFLIGHT_MAX];
 	size_t count;
-	uint64_t bytes; /* the sum over `inflight` */
+	/* The sums over `inflight`: */
+	uint64_t bytes;
+	uint64_t memory_bytes;
 };
 
 /* A follower's last AppendEntries result, as the leader remembers it. */
@@ -160,6 +163,8 @@ struct ary_cluster {
 	_Atomic uint64_t stored_term;
 	/* The term of the last AppendEntries that has arrived, even if Raft has not seen it yet. */
 	_Atomic uint64_t heard_term;
+	/* Raised before the log is truncated or closed; see struct ary_shared_frames. */
+	_Atomic uint64_t log_generation;
 	_Atomic(struct ary_store *) store; /* NULL: not open */
 	/* since when a write has been waiting for a quorum; 0: none is waiting */
 	_Atomic uint64_t uncommitted_ms;
@@ -215,6 +220,10 @@ bool ary_cluster_can_participate(struct ary_cluster *cluster, size_t peer);
 
 /* Returns the peer index of the node with ID; SIZE_MAX if no HELLO has stated that id. */
 size_t ary_cluster_peer_of(struct ary_cluster *cluster, uint64_t id);
+
+/* Returns how much of the leader's memory one follower may hold: once for its entries in flight,
+ * and once for its forwarded writes. UINT64_MAX: there is no cap. */
+uint64_t ary_cluster_peer_bytes(const struct ary_cluster *cluster);
 
 /* Whether PEER, as the leader, understands a forwarded ARY_WRITE_UPDATE. */
 bool ary_cluster_computes_updates(struct ary_cluster *cluster, size_t peer);

@@ -6,6 +6,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/memory/memory.h"
 #include "base/number.h"
 #include "cluster/cluster_private.h"
 #include "cluster/write_codec.h"
@@ -42,7 +43,7 @@ struct ary_forward {
 
 void ary_forwards_init(struct ary_forwards *forwards, struct ary_cluster *cluster)
 {
-	*forwards = (struct ary_forwards){.cluster = cluster};
+	*forwards = (struct ary_forwards){.cluster = cluster, .window_bytes = UINT64_MAX};
 	TAILQ_INIT(&forwards->waiting);
 	TAILQ_INIT(&forwards->sent);
 	ary_mutex_init(&forwards->lock);
@@ -217,6 +218,15 @@ static bool is_of_old_leader(const struct ary_write *write, uint64_t term)
 	return ary_upload_tag(write->upload) != term;
 }
 
+/* Whether this node and the leader have memory for another write in flight. */
+static bool has_room_locked(const struct ary_forwards *forwards) ARY_REQUIRES(&forwards->lock)
+{
+	return forwards->sent_bytes <
+		       ary_min_u64(SENT_BYTES_MAX, ary_memory_cap(ARY_MEMORY_PEERS) / 2) &&
+	       ary_write_codec_decoded_bytes(forwards->sent_bytes, forwards->sent_writes) <=
+		       forwards->window_bytes;
+}
+
 /* Sends the first waiting write to PEER, the leader of TERM. Returns false if the write must keep
  * waiting.
  *
@@ -232,7 +242,7 @@ static bool send_first_locked(struct ary_forwards *forwards, size_t peer, uint64
 	size_t start;
 
 	bool is_probe = term != forwards->ready_term;
-	if (forwards->sent_bytes >= SENT_BYTES_MAX || !ary_peers_is_connected(peers, peer) ||
+	if (!has_room_locked(forwards) || !ary_peers_is_connected(peers, peer) ||
 	    (is_probe && forwards->probe_id != 0 && forwards->probe_term == term))
 		return false;
 	bool done = ary_frame_begin(&frame, ARY_FRAME_WRITE, &start) &&
@@ -240,7 +250,8 @@ static bool send_first_locked(struct ary_forwards *forwards, size_t peer, uint64
 		    ary_write_codec_put(&frame, forward->write, (uintptr_t)forward->write->upload);
 	if (done) {
 		ary_frame_end(&frame, start);
-		done = ary_peers_send(peers, peer, ary_buf_view(&frame));
+		forward->bytes = frame.size;
+		done = ary_peers_send_buffer(peers, peer, &frame);
 	}
 	if (done) {
 		forward->id = ++forwards->id;
@@ -249,9 +260,9 @@ static bool send_first_locked(struct ary_forwards *forwards, size_t peer, uint64
 			forwards->probe_id = forward->id;
 			forwards->probe_term = term;
 		}
-		forward->bytes = frame.size;
 		forward->deadline_ms = now_ms(forwards) + REPLY_TIMEOUT_MS;
-		forwards->sent_bytes += frame.size;
+		forwards->sent_bytes += forward->bytes;
+		forwards->sent_writes += ary_write_codec_count(forward->write);
 		TAILQ_REMOVE(&forwards->waiting, forward, link);
 		TAILQ_INSERT_TAIL(&forwards->sent, forward, link);
 	}
@@ -390,6 +401,7 @@ static void take_sent_locked(struct ary_forwards *forwards, struct ary_forward *
 {
 	TAILQ_REMOVE(&forwards->sent, forward, link);
 	forwards->sent_bytes -= forward->bytes;
+	forwards->sent_writes -= ary_write_codec_count(forward->write);
 	if (forward->id == forwards->probe_id)
 		forwards->probe_id = 0;
 }
@@ -491,7 +503,9 @@ bool ary_forwards_handle_result(struct ary_forwards *forwards, size_t peer, stru
 	bool is_refused = is_read && is_refusal(forward->write->status);
 	if (is_read && !is_refused) {
 		forwards->heard_ms = now_ms(forwards);
-		if (was_probe)
+		forwards->window_bytes = wire.rest.size > 0 ? ary_wire_number(&wire) : UINT64_MAX;
+		/* A leader may answer BUSY before it is ready for writes. */
+		if (was_probe && forward->write->status != ARY_BUSY)
 			forwards->ready_term = forwards->probe_term;
 	}
 	/* The probe is the first write sent to a new leader. If the leader refuses it, the probe

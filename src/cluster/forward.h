@@ -10,6 +10,12 @@
  * could decide it by outdated values. So its result waits until ReadIndex has confirmed the term.
  * If ReadIndex times out, the write fails with NOT_LEADER, as a read does.
  *
+ * Flow control: a leader with a memory cap advertises a window in each result, and a follower sends
+ * no further write while that much is unanswered. The leader cannot just stop reading, because the
+ * acknowledgements that would free its memory come on the same connection. A transaction or update
+ * may take far more than a window. It fails with BUSY if the leader has no memory for it, as it
+ * would for the leader's own clients.
+ *
  * Threads: any. Memory: the writes in progress, and the uploads that peers have forwarded. */
 #ifndef ARY_CLUSTER_FORWARD_H
 #define ARY_CLUSTER_FORWARD_H
@@ -19,6 +25,7 @@
 #include <sys/queue.h>
 
 #include "base/bytes.h"
+#include "cluster/transport/frame_body.h"
 #include "env/thread.h"
 #include "store/store.h"
 
@@ -38,9 +45,11 @@ struct ary_forwards {
 	struct ary_forward_list waiting;
 	struct ary_forward_list sent; /* writes that the leader has not answered yet */
 	uint64_t sent_bytes;
-	uint64_t id;	   /* the id of the last write that was sent */
-	uint64_t start_id; /* the initial value of `id`, before any write was sent */
-	uint64_t heard_ms; /* when the leader last answered */
+	uint64_t sent_writes;  /* in `sent`, counting each write of a batch */
+	uint64_t window_bytes; /* as the leader has last advertised it; UINT64_MAX: none */
+	uint64_t id;	       /* the id of the last write that was sent */
+	uint64_t start_id;     /* the initial value of `id`, before any write was sent */
+	uint64_t heard_ms;     /* when the leader last answered */
 	/* A new leader gets only one forwarded write, as a probe, until it has accepted one. This
 	 * is the id of that write; 0: none. */
 	uint64_t probe_id;
@@ -85,7 +94,8 @@ void ary_forwards_end_upload(struct ary_forwards *forwards, const struct ary_upl
 
 /* Each handles the BODY of one kind of frame from PEER: WRITE, WRITE_DONE or UPLOAD_END. False:
  * BODY is invalid. */
-bool ary_forwards_handle_write(struct ary_forwards *forwards, size_t peer, struct ary_bytes body);
+bool ary_forwards_handle_write(struct ary_forwards *forwards, size_t peer,
+			       struct ary_frame_body *body);
 bool ary_forwards_handle_result(struct ary_forwards *forwards, size_t peer, struct ary_bytes body);
 bool ary_forwards_handle_upload_end(struct ary_forwards *forwards, size_t peer,
 				    struct ary_bytes body);

@@ -3,6 +3,9 @@
 #include <stdlib.h>
 
 #include "base/alloc.h"
+#include "base/memory/charge.h"
+#include "base/memory/memory.h"
+#include "base/number.h"
 #include "cluster/cluster_private.h"
 #include "cluster/write_codec.h"
 #include "store/core/upload.h"
@@ -10,6 +13,10 @@
 /* How long a forwarded upload may be idle before it is closed. This is long, because the uploading
  * client may be slow. */
 enum { UPLOAD_IDLE_MS = 600000 };
+
+/* A peer that stops in the middle of a write for this long loses its connection, so that the
+ * write's memory is free for others. */
+enum { RECEIVE_TIMEOUT_MS = 3000 };
 
 /* An upload of a large value, which a peer forwards part by part. */
 struct ary_forwarded_upload {
@@ -28,6 +35,8 @@ struct forwarded_write {
 	struct ary_forwards *forwards;
 	size_t from;
 	uint64_t id;
+	struct ary_write_head head;
+	struct ary_charge charge; /* has a budget only with a memory cap */
 	struct ary_buf body;
 	struct ary_decoded_write decoded;
 	struct ary_write_timing timing;
@@ -152,48 +161,92 @@ void ary_forwards_forget(struct ary_forwards *forwards, size_t peer)
 
 /* ---- Forwarded writes ---- */
 
+/* Charges FORWARDED, whose frame has FRAME_BYTES. False: the write must be refused. */
+static bool charge_frame(struct forwarded_write *forwarded, uint64_t frame_bytes)
+{
+	struct ary_budget *budget = forwarded->forwards->cluster->options.flight_bytes;
+	const struct ary_write_head *head = &forwarded->head;
+	uint64_t bytes = ary_write_codec_decoded_bytes(frame_bytes, head->count);
+
+	if (budget == NULL || ary_memory_cap(ARY_MEMORY_PEERS) == UINT64_MAX)
+		return true;
+	forwarded->charge.budget = budget;
+	if (head->upload == 0 && (head->is_batch || head->is_update))
+		return ary_charge_raise(&forwarded->charge, bytes, NULL) == ARY_OK;
+	/* A refusal would break off an upload or an import. The window bounds their writes. */
+	ary_budget_charge(budget, bytes);
+	forwarded->charge.bytes = bytes;
+	return true;
+}
+
+/* If FORWARDED is a patch, charges its result, which is the whole value. False: the budget has no
+ * room for that, or for the document, which the store charges later. */
+static bool charge_result(struct forwarded_write *forwarded, struct ary_store *store)
+{
+	const struct ary_write *write = forwarded->decoded.writes;
+	struct ary_charge *charge = &forwarded->charge;
+
+	if (write->op != ARY_WRITE_UPDATE || write->update->kind != ARY_UPDATE_MERGE)
+		return true;
+	uint64_t stored_bytes = ary_update_expected_bytes(store, write->key);
+	uint64_t bytes = charge->bytes +
+			 ary_min_u64(stored_bytes + write->value.size, ARY_UPDATE_BYTES_MAX);
+	enum ary_status status =
+		ary_charge_raise(charge, bytes + ARY_UPDATE_DOCUMENT_COPIES * stored_bytes, NULL);
+	ary_charge_lower(charge, bytes);
+	return status == ARY_OK;
+}
+
 static void free_forwarded(struct forwarded_write *forwarded)
 {
 	ary_write_codec_release(&forwarded->decoded);
 	ary_buf_release(&forwarded->body);
+	ary_charge_lower(&forwarded->charge, 0);
 	free(forwarded);
 }
 
-/* Sends the result of the finished write to the peer that forwarded it. Takes ownership of
- * FORWARDED. */
-static void reply(struct forwarded_write *forwarded)
+/* Sends the result of FORWARDED (taken) to its peer. FIRST is the finished write. NULL: this node
+ * had no memory for it. */
+static void reply(struct forwarded_write *forwarded, const struct ary_write *first)
 {
 	struct ary_forwards *forwards = forwarded->forwards;
-	const struct ary_write *first = &forwarded->decoded.writes[0];
 	struct ary_peers *peers = forwards->cluster->peers;
+	uint64_t window_bytes = ary_cluster_peer_bytes(forwards->cluster);
+	size_t to = forwarded->from;
 	struct ary_buf frame = {0};
 	size_t start;
 
+	/* The window comes last, where earlier program versions ignore it. */
 	bool done = ary_frame_begin(&frame, ARY_FRAME_WRITE_DONE, &start) &&
 		    ary_wire_put_number(&frame, forwarded->id) &&
-		    ary_write_codec_put_result(&frame, first);
-	if (done) {
-		ary_frame_end(&frame, start);
-		done = ary_peers_send(peers, forwarded->from, ary_buf_view(&frame));
-	}
-	if (!done)
-		ary_peers_note_loss(peers, forwarded->from);
-	ary_buf_release(&frame);
-	if (forwarded->upload != NULL)
+		    (first != NULL ? ary_write_codec_put_result(&frame, first)
+				   : ary_write_codec_put_busy(&frame, &forwarded->head)) &&
+		    (window_bytes == UINT64_MAX || ary_wire_put_number(&frame, window_bytes));
+	if (first != NULL && forwarded->upload != NULL)
 		leave_upload(forwards, forwarded->upload,
 			     first->op == ARY_WRITE_SET && first->status == ARY_OK);
+	/* Free the memory first: the peer's next write may need it at once. */
 	free_forwarded(forwarded);
+	if (done)
+		ary_frame_end(&frame, start);
+	if (!done || !ary_peers_send_buffer(peers, to, &frame))
+		ary_peers_note_loss(peers, to);
+	ary_buf_release(&frame);
 }
 
 static void forwarded_done(struct ary_write *write)
 {
-	reply(write->context);
+	reply(write->context, write);
 }
 
 static void submit(struct forwarded_write *forwarded, struct ary_store *store)
 {
 	struct ary_write *first = &forwarded->decoded.writes[0];
 
+	if (!charge_result(forwarded, store)) {
+		reply(forwarded, NULL);
+		return;
+	}
 	first->done = forwarded_done;
 	first->context = forwarded;
 	first->timing = forwarded->decoded.is_timed ? &forwarded->timing : NULL;
@@ -202,7 +255,7 @@ static void submit(struct forwarded_write *forwarded, struct ary_store *store)
 	first->is_bounded = true;
 	if (ary_store_is_hung(store)) {
 		first->status = ary_fail(&first->error, ARY_READ_ONLY, ARY_HUNG_TEXT);
-		reply(forwarded);
+		reply(forwarded, first);
 		return;
 	}
 	if (forwarded->decoded.upload != 0)
@@ -210,26 +263,44 @@ static void submit(struct forwarded_write *forwarded, struct ary_store *store)
 	if (forwarded->decoded.upload != 0 && forwarded->upload == NULL) {
 		first->status = ary_fail(&first->error, ARY_BUSY,
 					 "the leader has changed; send the value again");
-		reply(forwarded);
+		reply(forwarded, first);
 		return;
 	}
 	first->upload = forwarded->upload != NULL ? forwarded->upload->upload : NULL;
 	ary_cluster_submit(forwarded->forwards->cluster, store, first);
 }
 
-bool ary_forwards_handle_write(struct ary_forwards *forwards, size_t peer, struct ary_bytes body)
+/* Reads BODY into FORWARDED, and decodes it. False: that failed. */
+static bool receive(struct forwarded_write *forwarded, struct ary_frame_body *body)
+{
+	bool has_timeout = forwarded->charge.bytes > 0 && body->unread_bytes > 0;
+
+	if (has_timeout)
+		ary_link_set_timeout(body->link, RECEIVE_TIMEOUT_MS);
+	if (!ary_frame_body_read(body, &forwarded->body))
+		return false;
+	if (has_timeout)
+		ary_link_set_timeout(body->link, 0);
+	struct ary_wire wire = {.rest = ary_buf_view(&forwarded->body)};
+	return ary_write_codec_read(&wire, &forwarded->decoded) == ARY_OK;
+}
+
+bool ary_forwards_handle_write(struct ary_forwards *forwards, size_t peer,
+			       struct ary_frame_body *body)
 {
 	struct forwarded_write *forwarded = ARY_NEW(struct forwarded_write);
+	struct ary_wire wire = {.rest = body->start};
 
 	forwarded->forwards = forwards;
 	forwarded->from = peer;
-	if (!ary_buf_append(&forwarded->body, body)) {
-		free_forwarded(forwarded);
-		return false;
-	}
-	struct ary_wire wire = {.rest = ary_buf_view(&forwarded->body)};
 	forwarded->id = ary_wire_number(&wire);
-	if (ary_write_codec_read(&wire, &forwarded->decoded) != ARY_OK) {
+	body->start = wire.rest;
+	bool has_head = ary_write_codec_read_head(&wire, &forwarded->head);
+	if (has_head && !charge_frame(forwarded, ary_frame_body_size(body))) {
+		reply(forwarded, NULL);
+		return true;
+	}
+	if (!has_head || !receive(forwarded, body)) {
 		free_forwarded(forwarded);
 		return false;
 	}
@@ -242,6 +313,6 @@ bool ary_forwards_handle_write(struct ary_forwards *forwards, size_t peer, struc
 	forwarded->decoded.writes[0].status = ary_fail(&forwarded->decoded.writes[0].error,
 						       ARY_NOT_LEADER,
 						       "this node is starting or stopping");
-	reply(forwarded);
+	reply(forwarded, forwarded->decoded.writes);
 	return true;
 }

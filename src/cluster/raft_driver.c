@@ -60,6 +60,7 @@ static enum ary_status truncate_log(void *context, uint64_t seq, struct ary_erro
 	 * ones. */
 	for (size_t i = 0; i < ARY_PEERS_MAX; i++)
 		cluster->readers[i].cursor.has_position = false;
+	atomic_fetch_add(&cluster->log_generation, 1);
 	return ary_raft_log_truncate(store_of(cluster), seq, err);
 }
 
@@ -241,7 +242,7 @@ static enum ary_status receive_all(struct ary_cluster *cluster, bool in_group, u
 			return ARY_OK;
 		}
 		status = receive(cluster, inbound, err);
-		ary_inbound_message_free(inbound);
+		ary_inbox_finish(&cluster->inbox, inbound);
 	}
 	return status;
 }
@@ -565,6 +566,7 @@ static void stop(void *context)
 	if (cluster->raft != NULL && !atomic_load(&cluster->is_broken))
 		ary_cluster_broadcast_commit(cluster);
 	atomic_store(&cluster->store, NULL);
+	atomic_fetch_add(&cluster->log_generation, 1);
 	ary_peer_health_report_removal(cluster);
 	ary_read_index_abort_all(&cluster->read_index);
 	ary_membership_abort_all(&cluster->membership);
@@ -572,7 +574,7 @@ static void stop(void *context)
 	cluster->raft = NULL;
 	struct ary_inbound_message *inbound;
 	while ((inbound = ary_inbox_take(&cluster->inbox)) != NULL)
-		ary_inbound_message_free(inbound);
+		ary_inbox_finish(&cluster->inbox, inbound);
 	ary_buf_release(&cluster->frame);
 }
 

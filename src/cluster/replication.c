@@ -5,11 +5,15 @@
  * libraft wants to resend all that a follower lacks whenever the follower has not answered within a
  * heartbeat. But a TCP connection loses nothing as long as it lasts. So each entry is sent once,
  * and again only if its connection broke or the follower rejected it. A follower that falls behind
- * is served from the log on disk, in fewer and larger messages. */
+ * is served from the log on disk, in fewer and larger messages.
+ *
+ * With little memory, large entries and batches are streamed from the log (transport/outbox.h). So
+ * a slow follower holds only its share of the cap, and at most one group that fits the cap. */
 #include <string.h>
 
 #include "base/check.h"
 #include "base/diag.h"
+#include "base/memory/memory.h"
 #include "base/number.h"
 #include "cluster/cluster_private.h"
 #include "cluster/invariants.h"
@@ -39,8 +43,10 @@ static void drop_acked(struct ary_cluster *cluster, struct ary_pipeline *pipelin
 	uint64_t seq = ary_raft_match_seq(cluster->raft, pipeline->wanted.peer_id);
 	size_t count = 0;
 
-	while (count < pipeline->count && pipeline->inflight[count].last <= seq)
-		pipeline->bytes -= pipeline->inflight[count++].bytes;
+	for (; count < pipeline->count && pipeline->inflight[count].last <= seq; count++) {
+		pipeline->bytes -= pipeline->inflight[count].bytes;
+		pipeline->memory_bytes -= pipeline->inflight[count].memory_bytes;
+	}
 	if (count == 0)
 		return;
 	pipeline->count -= count;
@@ -49,9 +55,10 @@ static void drop_acked(struct ary_cluster *cluster, struct ary_pipeline *pipelin
 	pipeline->is_rejected = false;
 }
 
-static bool has_room(const struct ary_pipeline *pipeline)
+static bool has_room(const struct ary_cluster *cluster, const struct ary_pipeline *pipeline)
 {
-	return pipeline->count < ARY_INFLIGHT_MAX && pipeline->bytes < INFLIGHT_BYTES_MAX;
+	return pipeline->count < ARY_INFLIGHT_MAX && pipeline->bytes < INFLIGHT_BYTES_MAX &&
+	       pipeline->memory_bytes < ary_cluster_peer_bytes(cluster);
 }
 
 /* Whether the entries that PIPELINE has in flight need no resend: MESSAGE continues them, in the
@@ -142,8 +149,12 @@ static bool read_entries(struct ary_cluster *cluster, size_t to, uint64_t seq,
 static struct ary_shared_frames *pack_entries(struct ary_cluster *cluster, size_t to,
 					      struct ary_raft_message *message, uint64_t last)
 {
-	struct ary_raft_log_chunk chunk = {.count_max = last - message->seq,
-					   .bytes_max = MESSAGE_BYTES};
+	uint64_t share_bytes = ary_cluster_peer_bytes(cluster);
+	struct ary_raft_log_chunk chunk = {
+		.count_max = last - message->seq,
+		.bytes_max = ary_min_u64(MESSAGE_BYTES, share_bytes / 2),
+		.may_have_tail = share_bytes != UINT64_MAX,
+	};
 	struct ary_buf frame = {0};
 	struct ary_replicated_log log;
 	bool done = read_entries(cluster, to, message->seq, &chunk);
@@ -151,12 +162,20 @@ static struct ary_shared_frames *pack_entries(struct ary_cluster *cluster, size_
 	message->count = chunk.count;
 	done = done && ary_wire_put_message(&frame, message, ary_buf_view(&chunk.lines));
 	ary_buf_release(&chunk.lines);
-	if (!done)
+	if (!done) {
+		ary_buf_release(&frame);
+		ary_segment_unref(chunk.tail.segment);
 		return NULL;
+	}
 	ary_raft_log_describe(store_of(cluster), &log);
 	message->seq += chunk.count;
 	message->seq_term = ary_replicator_log_term(&log, message->seq);
-	return ary_shared_frames_create(&frame);
+	ary_frame_extend(&frame, chunk.tail.bytes);
+	struct ary_shared_frames *shared = ary_shared_frames_create(&frame);
+	shared->tail = chunk.tail;
+	shared->log_generation = &cluster->log_generation;
+	shared->tail_generation = atomic_load(&cluster->log_generation);
+	return shared;
 }
 
 /* Sends the next entries that peer TO lacks, at most up to LAST. False: none were sent. */
@@ -172,19 +191,25 @@ static bool send_entries(struct ary_cluster *cluster, size_t to, uint64_t last)
 	message.seq_term = pipeline->last_term;
 	/* Usually the follower lacks only the current group commit, which is in memory. A large
 	 * group that contains atomic batches is read from the log instead. It must be split between
-	 * batches, and only decoded records show where a batch ends. */
+	 * batches, and only decoded records show where a batch ends. A group beyond the cap is
+	 * also read from the log, to avoid a second copy in memory. */
 	if (group->last > 0 && group->last <= last && message.seq + 1 == cluster->group_first &&
+	    group->lines.size <= ary_memory_cap(ARY_MEMORY_PEERS) &&
 	    (!group->has_batch || group->lines.size <= INFLIGHT_BYTES_MAX))
 		shared = pack_group(cluster, &message);
 	else
 		shared = made = pack_entries(cluster, to, &message, last);
 	bool is_sent = shared != NULL && ary_peers_send_shared(cluster->peers, to, shared);
 	if (is_sent) {
+		uint64_t bytes = shared->frames.size + shared->tail.bytes;
+
 		pipeline->last = message.seq;
 		pipeline->last_term = message.seq_term;
 		pipeline->inflight[pipeline->count].last = message.seq;
-		pipeline->inflight[pipeline->count++].bytes = shared->frames.size;
-		pipeline->bytes += shared->frames.size;
+		pipeline->inflight[pipeline->count].bytes = bytes;
+		pipeline->inflight[pipeline->count++].memory_bytes = shared->frames.size;
+		pipeline->bytes += bytes;
+		pipeline->memory_bytes += shared->frames.size;
 	}
 	ary_shared_frames_unref(made);
 	return is_sent;
@@ -211,7 +236,8 @@ static bool send_wanted(struct ary_cluster *cluster, size_t to)
 	bool is_sent = false;
 
 	drop_acked(cluster, pipeline);
-	while (pipeline->last < last && has_room(pipeline) && send_entries(cluster, to, last))
+	while (pipeline->last < last && has_room(cluster, pipeline) &&
+	       send_entries(cluster, to, last))
 		is_sent = true;
 	return is_sent;
 }
@@ -241,7 +267,7 @@ static void send_append_entries(struct ary_cluster *cluster, size_t to,
 	 * the follower's reply tells whether all entries have arrived. The exception is a log that
 	 * no longer has the next entries. Then keep libraft's `seq`, because the follower must
 	 * reject the message to get a snapshot install. */
-	if (pipeline->last == last || !has_room(pipeline)) {
+	if (pipeline->last == last || !has_room(cluster, pipeline)) {
 		message->seq = pipeline->last;
 		message->seq_term = pipeline->last_term;
 	}

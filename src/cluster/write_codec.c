@@ -60,7 +60,7 @@ static const struct ary_write *next_of(const struct ary_write *first, const stru
 	return first->is_batch ? write->batch_next : NULL;
 }
 
-static uint64_t count_of(const struct ary_write *first)
+uint64_t ary_write_codec_count(const struct ary_write *first)
 {
 	uint64_t count = 0;
 
@@ -160,7 +160,8 @@ bool ary_write_codec_put(struct ary_buf *out, const struct ary_write *first, uin
 		first = &flat;
 	}
 	bool done = ary_wire_put_number(out, first->is_batch ? 1 : 0) &&
-		    ary_wire_put_number(out, count_of(first)) && ary_wire_put_number(out, upload) &&
+		    ary_wire_put_number(out, ary_write_codec_count(first)) &&
+		    ary_wire_put_number(out, upload) &&
 		    ary_wire_put_number(out, first->timing != NULL ? 1 : 0);
 
 	for (const struct ary_write *write = first; done && write != NULL;
@@ -250,28 +251,44 @@ static void read_by(struct ary_wire *wire, struct ary_decoded_write *write)
 		write->writes[i].by = by;
 }
 
+bool ary_write_codec_read_head(struct ary_wire *wire, struct ary_write_head *out)
+{
+	out->is_batch = ary_wire_number(wire) != 0;
+	out->count = ary_wire_number(wire);
+	out->upload = ary_wire_number(wire);
+	out->is_timed = ary_wire_number(wire) != 0;
+	struct ary_wire first = *wire;
+	out->is_update = (ary_wire_number(&first) & ~(uint64_t)(OF_MOVE | HAS_QUOTA)) ==
+			 ARY_WRITE_UPDATE;
+	return !first.is_bad && out->count > 0 &&
+	       out->count <= (out->is_batch ? ARY_BATCH_WRITES_MAX : 1);
+}
+
+uint64_t ary_write_codec_decoded_bytes(uint64_t frame_bytes, uint64_t count)
+{
+	return frame_bytes + count * sizeof(struct ary_write);
+}
+
 enum ary_status ary_write_codec_read(struct ary_wire *wire, struct ary_decoded_write *out)
 {
-	bool is_batch = ary_wire_number(wire) != 0;
-	uint64_t count = ary_wire_number(wire);
-	uint64_t upload = ary_wire_number(wire);
-	bool is_timed = ary_wire_number(wire) != 0;
+	struct ary_write_head head;
 
-	if (wire->is_bad || count == 0 || count > ARY_BATCH_WRITES_MAX || (!is_batch && count > 1))
+	if (!ary_write_codec_read_head(wire, &head))
 		return ARY_INVALID;
+	uint64_t count = head.count;
 	*out = (struct ary_decoded_write){
 		.writes = ary_try_alloc_zeroed((size_t)count * sizeof(*out->writes)),
 		.count = count,
 		.seqs = ary_try_alloc(wire->rest.size + 8),
-		.upload = upload,
-		.is_timed = is_timed,
+		.upload = head.upload,
+		.is_timed = head.is_timed,
 	};
 	if (out->writes == NULL || out->seqs == NULL) {
 		ary_write_codec_release(out);
 		return ARY_NO_MEMORY;
 	}
 	uint64_t *seqs = out->seqs;
-	out->writes[0].is_batch = is_batch;
+	out->writes[0].is_batch = head.is_batch;
 	for (size_t i = 0; i < count; i++) {
 		read_one(wire, &seqs, out, &out->writes[i]);
 		if (i + 1 < count)
@@ -327,22 +344,43 @@ static bool put_timing(struct ary_buf *out, const struct ary_write_timing *timin
 	       ary_wire_put_number(out, timing->sync_ns);
 }
 
-/* Version 0.4.0 knows no MEMORY_FULL. So it is sent as NO_SPACE, and recognized by its text. */
-bool ary_write_codec_put_result(struct ary_buf *out, const struct ary_write *first)
+/* The result has COUNT writes. If FIRST has fewer, its last one is repeated.
+ * Version 0.4.0 knows no MEMORY_FULL. So it is sent as NO_SPACE, and recognized by its text. */
+static bool put_result(struct ary_buf *out, const struct ary_write *first, uint64_t count)
 {
 	enum ary_status status = first->status == ARY_MEMORY_FULL ? ARY_NO_SPACE : first->status;
 	bool done = ary_wire_put_number(out, (uint64_t)status) &&
 		    ary_wire_put_number(out, first->is_batch ? failed_of(first) : 0) &&
 		    ary_wire_put_text(out, ary_bytes_of(first->error.text)) &&
-		    put_timing(out, first->timing) && ary_wire_put_number(out, count_of(first));
+		    put_timing(out, first->timing) && ary_wire_put_number(out, count);
+	const struct ary_write *write = first;
 
-	for (const struct ary_write *write = first; done && write != NULL;
-	     write = next_of(first, write))
+	for (uint64_t i = 0; done && i < count; i++) {
 		done = ary_wire_put_number(out, write->seq) &&
 		       ary_wire_put_number(out, write->time_ms) &&
 		       ary_wire_put_number(out, write->attributes.expires_ms) &&
 		       ary_wire_put_number(out, write->replaced ? 1 : 0);
+		if (write->batch_next != NULL)
+			write = write->batch_next;
+	}
 	return done && (first->op != ARY_WRITE_UPDATE || put_update_result(out, first));
+}
+
+bool ary_write_codec_put_result(struct ary_buf *out, const struct ary_write *first)
+{
+	return put_result(out, first, ary_write_codec_count(first));
+}
+
+bool ary_write_codec_put_busy(struct ary_buf *out, const struct ary_write_head *head)
+{
+	struct ary_update update = {.refusal = ARY_UPDATE_NOT_REFUSED};
+	struct ary_write write = {.op = head->is_update ? ARY_WRITE_UPDATE : ARY_WRITE_SET,
+				  .update = &update};
+
+	write.status =
+		ary_fail(&write.error, ARY_BUSY,
+			 "other requests use the leader's memory; nothing was stored, try again");
+	return put_result(out, &write, head->count);
 }
 
 bool ary_write_codec_read_result(struct ary_wire *wire, struct ary_write *first)
@@ -356,7 +394,7 @@ bool ary_write_codec_read_result(struct ary_wire *wire, struct ary_write *first)
 	uint64_t count = ary_wire_number(wire);
 	uint64_t number = 1;
 
-	if (wire->is_bad || status > ARY_OVER_QUOTA || count != count_of(first))
+	if (wire->is_bad || status > ARY_OVER_QUOTA || count != ary_write_codec_count(first))
 		return false;
 	if (status == ARY_NO_SPACE &&
 	    ary_bytes_start_with(text, ary_bytes_of(ary_status_text(ARY_MEMORY_FULL))))

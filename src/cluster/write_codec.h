@@ -17,6 +17,24 @@
 ARY_MUST_CHECK bool ary_write_codec_put(struct ary_buf *out, const struct ary_write *first,
 					uint64_t upload);
 
+/* Returns 1, or the number of writes in the batch FIRST. */
+uint64_t ary_write_codec_count(const struct ary_write *first);
+
+/* Returns the memory that COUNT writes take on the leader, if their frames have FRAME_BYTES. */
+uint64_t ary_write_codec_decoded_bytes(uint64_t frame_bytes, uint64_t count);
+
+/* What the first bytes of an encoded write say; see struct ary_decoded_write. */
+struct ary_write_head {
+	uint64_t count;
+	uint64_t upload;
+	bool is_batch;
+	bool is_timed;
+	bool is_update;
+};
+
+/* Decodes only the head of the write in WIRE. False: it is malformed. */
+ARY_MUST_CHECK bool ary_write_codec_read_head(struct ary_wire *wire, struct ary_write_head *out);
+
 /* A decoded write or batch. It owns its arrays; keys and values borrow from the frame. */
 struct ary_decoded_write {
 	struct ary_write *writes; /* linked as a batch */
@@ -40,6 +58,10 @@ void ary_write_codec_release(struct ary_decoded_write *write);
 /* Appends the encoded result of FIRST to OUT. FIRST is a single write, or the first write of a
  * batch. Returns false if out of memory. */
 ARY_MUST_CHECK bool ary_write_codec_put_result(struct ary_buf *out, const struct ary_write *first);
+
+/* The same for a write with HEAD, for which the leader has no memory. The result is BUSY. */
+ARY_MUST_CHECK bool ary_write_codec_put_busy(struct ary_buf *out,
+					     const struct ary_write_head *head);
 
 /* Decodes a result from WIRE into FIRST. False: it is malformed, or does not match FIRST. */
 ARY_MUST_CHECK bool ary_write_codec_read_result(struct ary_wire *wire, struct ary_write *first);

@@ -17,6 +17,13 @@
 struct ary_record;
 struct ary_segment;
 
+/* Consecutive bytes of a segment's file. All zero: no bytes. */
+struct ary_segment_range {
+	struct ary_segment *segment; /* holds one reference */
+	uint64_t offset;
+	uint64_t bytes;
+};
+
 /* Creates the file of segment NUMBER, under its temporary name if TEMPORARY. Does not fsync the
  * directory. EXISTS if there is such a file. Returns owned: one reference. SLOT is the caller's id
  * for the open segment; index entries refer to the segment by it. */

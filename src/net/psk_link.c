@@ -14,6 +14,7 @@
 #include "base/alloc.h"
 #include "base/bytes.h"
 #include "base/check.h"
+#include "base/memory/memory.h"
 #include "net/socket.h"
 
 #ifdef ARY_HAS_CLUSTER
@@ -38,8 +39,13 @@ enum { PAUSE_MS_MAX = 30000 };
  * one system call. */
 enum { READ_AHEAD_BYTES = 4096 };
 
+/* The kernel grows a socket's buffers to several MiB, which count toward a container's memory. So
+ * they are limited once the cap ARY_MEMORY_PEERS is below SMALL_CAP_BYTES. */
+enum { SMALL_CAP_BYTES = 8 << 20, RECEIVE_BUFFER_BYTES = 192 * 1024, UNSENT_BYTES = 64 * 1024 };
+
 struct ary_link {
 	int fd;
+	bool has_small_buffers;
 	bool has_timed_out;	 /* in the handshake */
 	bool is_corked;		 /* sent bytes go to `backlog`, and not to the socket */
 	struct ary_buf backlog;	 /* bytes for the socket, encrypted already */
@@ -81,6 +87,19 @@ static void set_options(int fd)
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
 		(void)setsockopt(fd, rows[i].level, rows[i].option, &rows[i].value,
 				 sizeof(rows[i].value));
+}
+
+/* Limits the kernel's buffers for LINK if memory is short. The limits last as long as LINK. */
+static void fit_buffers(struct ary_link *link)
+{
+	const int received = RECEIVE_BUFFER_BYTES;
+	const int unsent = UNSENT_BYTES;
+
+	if (link->has_small_buffers || ary_memory_cap(ARY_MEMORY_PEERS) >= SMALL_CAP_BYTES)
+		return;
+	link->has_small_buffers = true;
+	(void)setsockopt(link->fd, SOL_SOCKET, SO_RCVBUF, &received, sizeof(received));
+	(void)setsockopt(link->fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent, sizeof(unsent));
 }
 
 /* Connects to the first address of INFO that answers. Returns the descriptor, or the negative
@@ -469,6 +488,7 @@ enum ary_status ary_link_send(struct ary_link *link, const void *data, size_t si
 			      struct ary_error *err)
 {
 	ARY_CHECK(link->backlog.size == 0);
+	fit_buffers(link);
 	return send_all(link, data, size, false, err);
 }
 
@@ -505,6 +525,7 @@ enum ary_status ary_link_receive(struct ary_link *link, void *data, size_t size,
 {
 	uint8_t *rest = data;
 
+	fit_buffers(link);
 	while (size > 0) {
 		ssize_t got = receive_some(link, rest, size);
 
@@ -526,9 +547,9 @@ void ary_link_allow_pauses(struct ary_link *link)
 	(void)setsockopt(link->fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &pause_ms, sizeof(pause_ms));
 }
 
-void ary_link_clear_timeout(struct ary_link *link)
+void ary_link_set_timeout(struct ary_link *link, uint64_t timeout_ms)
 {
-	set_timeout(link->fd, SO_RCVTIMEO, 0);
+	set_timeout(link->fd, SO_RCVTIMEO, timeout_ms);
 }
 
 bool ary_link_is_closed(const struct ary_link *link)

@@ -41,7 +41,7 @@ ARY_MUST_CHECK enum ary_status ary_link_connect(const struct ary_address *addres
 						struct ary_error *err);
 
 /* Makes a link of FD (taken, also after a failure), which ary_net_accept returned. Receives time
- * out after TIMEOUT_MS, until ary_link_clear_timeout. */
+ * out after TIMEOUT_MS, until ary_link_set_timeout. */
 ARY_MUST_CHECK enum ary_status ary_link_accept(int fd, const struct ary_link_keys *keys,
 					       uint64_t timeout_ms, struct ary_link **out,
 					       struct ary_error *err);
@@ -64,8 +64,8 @@ ARY_MUST_CHECK enum ary_status ary_link_flush(struct ary_link *link, struct ary_
 ARY_MUST_CHECK enum ary_status ary_link_receive(struct ary_link *link, void *data, size_t size,
 						struct ary_error *err);
 
-/* Removes the timeout of ary_link_receive. */
-void ary_link_clear_timeout(struct ary_link *link);
+/* Sets how long ary_link_receive waits for the next bytes. 0: no limit. */
+void ary_link_set_timeout(struct ary_link *link, uint64_t timeout_ms);
 
 /* Raises the send and TCP user timeouts to 30 seconds, so that LINK survives a stalled node or
  * network for that long. Both sides must call this. */

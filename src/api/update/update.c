@@ -29,9 +29,6 @@ struct work {
 	struct ary_charge charge;
 };
 
-/* Reading and outlining a document usually takes up to this many times its size. */
-enum { DOCUMENT_COPIES = 4 };
-
 static void free_work(void *context)
 {
 	struct work *work = context;
@@ -179,7 +176,7 @@ static enum ary_step check_merge(struct ary_api *api, struct ary_call *call)
 	 * the budget, and none could be applied. */
 	work->charge.other_bytes = call->body.capacity;
 	if (ary_charge_raise(&work->charge,
-			     result_bytes + check_bytes + DOCUMENT_COPIES * stored_bytes,
+			     result_bytes + check_bytes + ARY_UPDATE_DOCUMENT_COPIES * stored_bytes,
 			     &err) != ARY_OK)
 		return ary_problem_respond(call, ARY_PROBLEM_TOO_MANY_BYTES, "%s", err.text);
 	enum ary_status status = ary_merge_patch_check(patch, &err);

@@ -460,6 +460,7 @@ static enum ary_status start_cluster(struct serve *serve, struct ary_error *err)
 		return ARY_OK;
 	options->env = ary_env_posix();
 	options->version = PACKAGE_VERSION;
+	options->flight_bytes = ary_api_flight_bytes(serve->api);
 	options->must_copy = request_restart;
 	options->damaged = on_damage;
 	options->failed = on_failure;

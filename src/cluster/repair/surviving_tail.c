@@ -11,7 +11,7 @@
 #include "store/datadir/lenient_scan.h"
 #include "store/datadir/watermark_check.h"
 
-enum { BUFFER_BYTES = 1 << 20 };
+enum { BUFFER_BYTES = 256 * 1024 };
 
 /* ---- Reading damaged segments ---- */
 
@@ -23,7 +23,7 @@ static enum ary_status read_segment(struct ary_dir *logs, uint64_t segment, line
 				    void *context, struct ary_error *err)
 {
 	/* Damaged bytes need no callback: they show as a gap in the seqs. */
-	struct ary_lenient_scan scan = {.on_damage = NULL};
+	struct ary_lenient_scan scan = {.has_short_window = true};
 	enum ary_status status = ary_segment_open(logs, segment, 0, &scan.segment, err);
 	bool found = true;
 	if (status != ARY_OK)

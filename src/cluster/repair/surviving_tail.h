@@ -21,7 +21,7 @@
  *   or in the file WATERMARK, or a WATERMARK that says that more bytes were durable.
  * - An entry is missing after the last one that is known to be committed.
  *
- * Threads: one at a time. The caller has locked the store. Memory: 18 MiB. */
+ * Threads: one at a time. The caller has locked the store. Memory: three times the longest line. */
 #ifndef ARY_CLUSTER_REPAIR_SURVIVING_TAIL_H
 #define ARY_CLUSTER_REPAIR_SURVIVING_TAIL_H
 

@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "base/memory/memory.h"
 #include "base/number.h"
 
 static const uint64_t INBOX_BYTES_MAX = 64 << 20;
@@ -16,6 +17,7 @@ void ary_inbox_init(struct ary_inbox *inbox)
 	*inbox = (struct ary_inbox){.bytes = 0};
 	STAILQ_INIT(&inbox->messages);
 	ary_mutex_init(&inbox->lock);
+	ary_cond_init(&inbox->has_finished);
 }
 
 void ary_inbox_release(struct ary_inbox *inbox)
@@ -26,6 +28,7 @@ void ary_inbox_release(struct ary_inbox *inbox)
 		STAILQ_REMOVE_HEAD(&inbox->messages, link);
 		ary_inbound_message_free(inbound);
 	}
+	ary_cond_release(&inbox->has_finished);
 	ary_mutex_release(&inbox->lock);
 }
 
@@ -37,12 +40,46 @@ void ary_inbound_message_free(struct ary_inbound_message *inbound)
 	free(inbound);
 }
 
+/* The other half of the cap is for the copies that coalescing makes. */
+static uint64_t room_bytes(void)
+{
+	return ary_memory_cap(ARY_MEMORY_PEERS) / 2;
+}
+
+static bool has_room_locked(const struct ary_inbox *inbox, uint64_t bytes)
+	ARY_REQUIRES(&inbox->lock)
+{
+	return inbox->bytes == 0 || inbox->bytes + bytes <= room_bytes();
+}
+
+bool ary_inbox_has_room(struct ary_inbox *inbox, uint64_t bytes)
+{
+	ary_mutex_lock(&inbox->lock);
+	bool has_room = has_room_locked(inbox, bytes);
+	ary_mutex_unlock(&inbox->lock);
+	return has_room;
+}
+
+bool ary_inbox_wait_for_room(struct ary_inbox *inbox, uint64_t bytes, uint64_t timeout_ms)
+{
+	ary_mutex_lock(&inbox->lock);
+	while (!has_room_locked(inbox, bytes) && !inbox->is_stalled)
+		inbox->is_stalled =
+			!ary_cond_wait_ms(&inbox->has_finished, &inbox->lock, timeout_ms);
+	bool has_room = has_room_locked(inbox, bytes);
+	ary_mutex_unlock(&inbox->lock);
+	return has_room;
+}
+
 bool ary_inbox_put(struct ary_inbox *inbox, struct ary_inbound_message *inbound)
 {
 	ary_mutex_lock(&inbox->lock);
-	bool has_room = inbox->bytes <= INBOX_BYTES_MAX;
+	/* Messages without entries never wait, and would pile up during a long fsync. */
+	bool has_room = inbox->bytes <= INBOX_BYTES_MAX &&
+			inbox->count * sizeof(*inbound) < room_bytes();
 	if (has_room) {
 		STAILQ_INSERT_TAIL(&inbox->messages, inbound, link);
+		inbox->count++;
 		inbox->bytes += inbound->lines.size;
 	}
 	ary_mutex_unlock(&inbox->lock);
@@ -83,7 +120,8 @@ static bool coalesce(struct ary_inbound_message *inbound, struct ary_inbound_mes
 	 * clamp its seq to the last entry of INBOUND. */
 	if (next->is_commit_hint)
 		last.seq = ary_min_u64(last.seq, message.seq + message.count);
-	if (inbound->lines.size + next->lines.size > COALESCED_BYTES_MAX ||
+	uint64_t bytes = inbound->lines.size + next->lines.size;
+	if (next->is_placeholder || bytes > ary_min_u64(COALESCED_BYTES_MAX, room_bytes()) ||
 	    !ary_inbox_coalesce(&message, &last) ||
 	    !ary_buf_reserve(&inbound->lines, next->lines.size) ||
 	    !ary_buf_reserve(&inbound->terms, next->terms.size))
@@ -101,7 +139,7 @@ static struct ary_inbound_message *take_first_locked(struct ary_inbox *inbox)
 	struct ary_inbound_message *inbound = STAILQ_FIRST(&inbox->messages);
 
 	STAILQ_REMOVE_HEAD(&inbox->messages, link);
-	inbox->bytes -= inbound->lines.size;
+	inbox->count--;
 	return inbound;
 }
 
@@ -117,10 +155,24 @@ struct ary_inbound_message *ary_inbox_take(struct ary_inbox *inbox)
 	return inbound;
 }
 
+void ary_inbox_finish(struct ary_inbox *inbox, struct ary_inbound_message *inbound)
+{
+	size_t size = inbound->lines.size;
+
+	ary_inbound_message_free(inbound);
+	if (size == 0)
+		return;
+	ary_mutex_lock(&inbox->lock);
+	inbox->bytes -= size;
+	inbox->is_stalled = false;
+	ary_cond_broadcast(&inbox->has_finished);
+	ary_mutex_unlock(&inbox->lock);
+}
+
 void ary_inbox_put_back(struct ary_inbox *inbox, struct ary_inbound_message *inbound)
 {
 	ary_mutex_lock(&inbox->lock);
 	STAILQ_INSERT_HEAD(&inbox->messages, inbound, link);
-	inbox->bytes += inbound->lines.size;
+	inbox->count++;
 	ary_mutex_unlock(&inbox->lock);
 }

@@ -2,6 +2,9 @@
 /* The queue of received Raft messages that wait for the commit thread. Consecutive AppendEntries
  * are coalesced, so that one write and one sync serve all that have arrived in the meantime.
  *
+ * Backpressure: with a memory cap, a receiver waits for room before it reads entries from its
+ * socket. Entries fit if they stay within half of the cap, or if they are alone.
+ *
  * Threads: any may put, one takes. Limits: 64 MiB of entries; further messages are dropped, as on a
  * broken connection. */
 #ifndef ARY_CLUSTER_TRANSPORT_INBOX_H
@@ -25,23 +28,40 @@ struct ary_inbound_message {
 	/* not sent by a peer: read_index.c made this heartbeat, to tell the commit thread a new
 	 * commit index */
 	bool is_commit_hint;
+	/* A heartbeat in place of an AppendEntries that waits for room. It is never coalesced into
+	 * an earlier message, so that it restarts the election timer after that message's fsync. */
+	bool is_placeholder;
 };
 
 struct ary_inbox {
 	struct ary_mutex lock;
 	STAILQ_HEAD(ary_inbound_message_list, ary_inbound_message) messages;
-	uint64_t bytes;
+	struct ary_cond has_finished;
+	size_t count;	 /* of `messages` */
+	uint64_t bytes;	 /* of the entries in `messages`, and in the message that is taken */
+	bool is_stalled; /* a wait for room has timed out, and no message was finished since */
 };
 
 void ary_inbox_init(struct ary_inbox *inbox);
 void ary_inbox_release(struct ary_inbox *inbox);
 
+/* Whether BYTES of entries fit now. */
+bool ary_inbox_has_room(struct ary_inbox *inbox, uint64_t bytes);
+
+/* Waits until BYTES of entries fit. False: no message was finished for TIMEOUT_MS. Later waits then
+ * fail at once, until one is finished. */
+ARY_MUST_CHECK bool ary_inbox_wait_for_room(struct ary_inbox *inbox, uint64_t bytes,
+					    uint64_t timeout_ms);
+
 /* Queues INBOUND, and takes it. False: the inbox is full, and the caller still owns INBOUND. */
 ARY_MUST_CHECK bool ary_inbox_put(struct ary_inbox *inbox, struct ary_inbound_message *inbound);
 
 /* Removes and returns the first message, coalesced with as many following messages as possible. The
- * caller owns the result. Returns NULL if the inbox is empty. */
+ * caller must finish it, or put it back. Returns NULL if the inbox is empty. */
 struct ary_inbound_message *ary_inbox_take(struct ary_inbox *inbox);
+
+/* Frees INBOUND, which was taken from INBOX, and so makes room. */
+void ary_inbox_finish(struct ary_inbox *inbox, struct ary_inbound_message *inbound);
 
 /* Puts INBOUND back at the head of the queue, and takes ownership of it. */
 void ary_inbox_put_back(struct ary_inbox *inbox, struct ary_inbound_message *inbound);

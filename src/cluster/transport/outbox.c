@@ -4,13 +4,15 @@
 #include <stdlib.h>
 
 #include "base/alloc.h"
+#include "base/memory/memory.h"
+#include "base/number.h"
 
 enum {
-	/* Shared frames below this size are copied into the outbox, which costs less than a
-	 * separate send. */
-	SHARED_BYTES_MIN = 16 * 1024,
-	/* An outbox's buffer above this size is freed after its frames were sent. */
+	/* After its frames were sent, an outbox's buffer is freed if it is above this size, or
+	 * above this fraction of the cap. Each peer has two outboxes. */
 	BUFFER_RETAINED_BYTES = 1 << 20,
+	RETAINED_DIVISOR = 64,
+	TAIL_CHUNK_BYTES = 64 * 1024,
 };
 
 struct ary_shared_frames *ary_shared_frames_create(struct ary_buf *frames)
@@ -28,6 +30,7 @@ void ary_shared_frames_unref(struct ary_shared_frames *shared)
 	if (shared == NULL || atomic_fetch_sub(&shared->refs, 1) > 1)
 		return;
 	ary_buf_release(&shared->frames);
+	ary_segment_unref(shared->tail.segment);
 	free(shared);
 }
 
@@ -41,14 +44,40 @@ bool ary_outbox_put(struct ary_outbox *outbox, struct ary_bytes frames)
 
 bool ary_outbox_put_shared(struct ary_outbox *outbox, struct ary_shared_frames *shared)
 {
-	if (shared->frames.size < SHARED_BYTES_MIN || outbox->shared_count == ARY_OUTBOX_SHARED_MAX)
+	bool has_slot = outbox->shared_count < ARY_OUTBOX_SHARED_MAX;
+
+	if (shared->tail.bytes == 0 &&
+	    (shared->frames.size < ARY_SHARED_FRAMES_BYTES_MIN || !has_slot))
 		return ary_outbox_put(outbox, ary_buf_view(&shared->frames));
+	if (!has_slot)
+		return false;
 	atomic_fetch_add(&shared->refs, 1);
 	outbox->shared[outbox->shared_count].ref = shared;
 	outbox->shared[outbox->shared_count].at = outbox->bytes.size;
 	outbox->shared_count++;
 	outbox->size += shared->frames.size;
 	return true;
+}
+
+static enum ary_status send_tail(const struct ary_shared_frames *shared, struct ary_link *link,
+				 struct ary_error *err)
+{
+	const struct ary_segment_range *tail = &shared->tail;
+	struct ary_buf chunk = {0};
+	enum ary_status status = ARY_OK;
+
+	for (uint64_t at = 0; status == ARY_OK && at < tail->bytes; at += TAIL_CHUNK_BYTES) {
+		uint32_t size = (uint32_t)ary_min_u64(tail->bytes - at, TAIL_CHUNK_BYTES);
+
+		status = ary_segment_read_line(tail->segment, tail->offset + at, size, &chunk, err);
+		/* Check after the read: a new leader's entries must not go out under our term. */
+		if (atomic_load(shared->log_generation) != shared->tail_generation)
+			status = ary_fail(err, ARY_CANCELLED, "the log was truncated");
+		if (status == ARY_OK)
+			status = ary_link_send(link, chunk.data, size, err);
+	}
+	ary_buf_release(&chunk);
+	return status;
 }
 
 enum ary_status ary_outbox_send(const struct ary_outbox *outbox, struct ary_link *link,
@@ -59,13 +88,15 @@ enum ary_status ary_outbox_send(const struct ary_outbox *outbox, struct ary_link
 	size_t sent = 0;
 
 	for (size_t i = 0; status == ARY_OK && i < outbox->shared_count; i++) {
-		const struct ary_buf *frames = &outbox->shared[i].ref->frames;
+		const struct ary_shared_frames *shared = outbox->shared[i].ref;
 		size_t at = outbox->shared[i].at;
 
 		if (at > sent)
 			status = ary_link_send(link, bytes + sent, at - sent, err);
 		if (status == ARY_OK)
-			status = ary_link_send(link, frames->data, frames->size, err);
+			status = ary_link_send(link, shared->frames.data, shared->frames.size, err);
+		if (status == ARY_OK && shared->tail.bytes > 0)
+			status = send_tail(shared, link, err);
 		sent = at;
 	}
 	return status == ARY_OK && outbox->bytes.size > sent
@@ -77,7 +108,8 @@ void ary_outbox_clear(struct ary_outbox *outbox)
 {
 	while (outbox->shared_count > 0)
 		ary_shared_frames_unref(outbox->shared[--outbox->shared_count].ref);
-	if (outbox->bytes.capacity > BUFFER_RETAINED_BYTES)
+	if (outbox->bytes.capacity >
+	    ary_min_u64(BUFFER_RETAINED_BYTES, ary_memory_cap(ARY_MEMORY_PEERS) / RETAINED_DIVISOR))
 		ary_buf_release(&outbox->bytes);
 	outbox->bytes.size = 0;
 	outbox->size = 0;

@@ -4,12 +4,15 @@
 #include <stdio.h>
 
 #include "base/check.h"
+#include "base/memory/memory.h"
 #include "base/number.h"
 
 enum {
 	/* The size limit of the send queue. It is more than can be in flight to a healthy peer: the
 	 * largest frame, plus the frames that may follow it. */
 	PENDING_BYTES_MAX = ARY_FRAME_BYTES_MAX + (32 << 20),
+	/* The same limit with little memory, in caps. Flow control keeps the queue far below it. */
+	PENDING_CAPS_MAX = 4,
 	OPEN_TIMEOUT_MS = 2000,
 	/* Exponential backoff: the first pause after a failed connect. Each further failure doubles
 	 * it. */
@@ -173,12 +176,22 @@ static void run_sender(void *context)
 	ary_outbox_release(&frames);
 }
 
+/* Whether PENDING takes another frame. A small one, such as an acknowledgement, may follow a shared
+ * frame that exceeds the cap. */
+static bool has_room(const struct ary_outbox *pending, bool is_large)
+{
+	size_t bytes = is_large ? pending->size : pending->bytes.size;
+
+	return pending->size < PENDING_BYTES_MAX &&
+	       bytes / PENDING_CAPS_MAX < ary_memory_cap(ARY_MEMORY_PEERS);
+}
+
 bool ary_peer_sender_send(struct ary_peer_sender *sender, struct ary_bytes frames,
 			  struct ary_shared_frames *shared)
 {
 	ary_mutex_lock(&sender->lock);
 	bool is_taken = (sender->link != NULL || sender->is_reconnecting) &&
-			sender->pending.size < PENDING_BYTES_MAX &&
+			has_room(&sender->pending, shared != NULL) &&
 			(shared != NULL ? ary_outbox_put_shared(&sender->pending, shared)
 					: ary_outbox_put(&sender->pending, frames));
 	if (is_taken)

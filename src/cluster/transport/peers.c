@@ -8,20 +8,18 @@
 
 #include "base/alloc.h"
 #include "base/diag.h"
+#include "base/number.h"
 #include "cluster/transport/peer_sender.h"
 #include "net/client_address.h"
 #include "net/poller.h"
 
 enum {
-	HELLO_BYTES_MAX = 64 * 1024,
+	HELLO_BYTES_MAX = ARY_FRAME_BODY_START_BYTES,
 	/* The timeout for the handshake and the first frame of an incoming connection. */
 	OPEN_TIMEOUT_MS = 2000,
 	BUSY_PAUSE_MS = 100,
 	/* The most incoming connections. Each takes a thread, even if its sender is unknown. */
 	INCOMING_MAX = 64,
-	/* A receive buffer above this size is freed after use. A typical AppendEntries is
-	 * smaller. */
-	BUFFER_RETAINED_BYTES = 2 << 20,
 };
 
 /* An incoming connection, with its receiving thread. */
@@ -71,10 +69,10 @@ static size_t find_locked(const struct ary_peers *peers, const char *name)
 
 /* ---- Receiving ---- */
 
-/* Reads the next frame into HEAD and BODY. False: the connection has ended, or the frame is
- * invalid. */
+/* Reads the HEAD of the next frame, and the START of its body. False: the connection has ended, or
+ * the frame is invalid. */
 static bool read_frame(struct ary_link *link, uint32_t bytes_max, struct ary_frame_head *head,
-		       struct ary_buf *body)
+		       struct ary_buf *start)
 {
 	uint8_t bytes[ARY_FRAME_HEAD_BYTES];
 	struct ary_error err;
@@ -82,11 +80,12 @@ static bool read_frame(struct ary_link *link, uint32_t bytes_max, struct ary_fra
 	if (ary_link_receive(link, bytes, sizeof(bytes), &err) != ARY_OK)
 		return false;
 	*head = ary_frame_read_head(bytes);
-	body->size = 0;
-	if (head->size > bytes_max || head->group != 0 || !ary_buf_reserve(body, head->size + 1) ||
-	    ary_link_receive(link, body->data, head->size, &err) != ARY_OK)
+	size_t size = (size_t)ary_min_u64(head->size, ARY_FRAME_BODY_START_BYTES);
+	start->size = 0;
+	if (head->size > bytes_max || head->group != 0 || !ary_buf_reserve(start, size + 1) ||
+	    ary_link_receive(link, start->data, size, &err) != ARY_OK)
 		return false;
-	body->size = head->size;
+	start->size = size;
 	return true;
 }
 
@@ -168,9 +167,10 @@ static bool handle_hello_locked(struct incoming *incoming, struct ary_bytes body
 	incoming->from = from;
 	ary_mutex_unlock(&peers->lock);
 	ary_peer_sender_check(&peers->outgoing[from]);
+	struct ary_frame_body rest = {.start = wire.rest};
 	bool is_newest = is_current(incoming);
 	bool goes_on = !is_newest ||
-		       handler->on_frame(handler->context, from, ARY_FRAME_HELLO, wire.rest);
+		       handler->on_frame(handler->context, from, ARY_FRAME_HELLO, &rest);
 	ary_mutex_lock(&peers->lock);
 	incoming->has_hello = is_newest && goes_on;
 	ary_mutex_unlock(&peers->lock);
@@ -189,15 +189,17 @@ static void serve_link(struct incoming *incoming, struct ary_link *link)
 {
 	const struct ary_peers_handler *handler = &incoming->peers->options.handler;
 	struct ary_frame_head head;
-	struct ary_buf body = {0};
-	bool goes_on = read_frame(link, HELLO_BYTES_MAX, &head, &body);
+	struct ary_buf start = {0};
+	bool goes_on = read_frame(link, HELLO_BYTES_MAX, &head, &start);
 
-	ary_link_clear_timeout(link);
+	ary_link_set_timeout(link, 0);
 	if (goes_on && head.kind == ARY_FRAME_COPY)
-		handler->serve_copy(handler->context, link, ary_buf_view(&body));
+		handler->serve_copy(handler->context, link, ary_buf_view(&start));
 	goes_on = goes_on && head.kind == ARY_FRAME_HELLO &&
-		  handle_hello(incoming, ary_buf_view(&body));
-	while (goes_on && read_frame(link, ARY_FRAME_BYTES_MAX, &head, &body)) {
+		  handle_hello(incoming, ary_buf_view(&start));
+	while (goes_on && read_frame(link, ARY_FRAME_BYTES_MAX, &head, &start)) {
+		struct ary_frame_body body = {ary_buf_view(&start), head.size - start.size, link};
+
 		/* The peer sends frames, so it is reachable, and waits for replies. If our outgoing
 		 * connection to it is down, reconnect at once. */
 		if (!ary_peers_is_connected(incoming->peers, incoming->from))
@@ -207,11 +209,10 @@ static void serve_link(struct incoming *incoming, struct ary_link *link)
 		 * sending such a result. */
 		goes_on = (head.kind != ARY_FRAME_WRITE_DONE && !is_current(incoming)) ||
 			  handler->on_frame(handler->context, incoming->from,
-					    (enum ary_frame_kind)head.kind, ary_buf_view(&body));
-		if (body.capacity > BUFFER_RETAINED_BYTES)
-			ary_buf_release(&body);
+					    (enum ary_frame_kind)head.kind, &body);
+		goes_on = goes_on && ary_frame_body_skip(&body);
 	}
-	ary_buf_release(&body);
+	ary_buf_release(&start);
 	/* The connection has ended. Usually the peer has stopped, and will not answer the requests
 	 * that it got. */
 	if (incoming->from != SIZE_MAX && is_current(incoming))
@@ -352,6 +353,16 @@ bool ary_peers_send_now(struct ary_peers *peers, size_t to, struct ary_bytes fra
 bool ary_peers_send_shared(struct ary_peers *peers, size_t to, struct ary_shared_frames *shared)
 {
 	return ary_peer_sender_send(&peers->outgoing[to], (struct ary_bytes){NULL, 0}, shared);
+}
+
+bool ary_peers_send_buffer(struct ary_peers *peers, size_t to, struct ary_buf *frames)
+{
+	if (frames->size < ARY_SHARED_FRAMES_BYTES_MIN)
+		return ary_peers_send(peers, to, ary_buf_view(frames));
+	struct ary_shared_frames *shared = ary_shared_frames_create(frames);
+	bool is_sent = ary_peers_send_shared(peers, to, shared);
+	ary_shared_frames_unref(shared);
+	return is_sent;
 }
 
 void ary_peers_note_loss(struct ary_peers *peers, size_t to)

@@ -12,7 +12,8 @@
  *   this process runs. The index of any other node is free for reuse after ary_peers_forget.
  *
  * Threads: any may send. The handler's functions are called on the threads of the connections.
- * Limits: ARY_PEERS_MAX peers at a time. Up to 96 MiB are queued for each peer. */
+ * Limits: ARY_PEERS_MAX peers at a time. Up to 96 MiB are queued for each peer, or four times the
+ * cap ARY_MEMORY_PEERS if that is less. */
 #ifndef ARY_CLUSTER_TRANSPORT_PEERS_H
 #define ARY_CLUSTER_TRANSPORT_PEERS_H
 
@@ -20,6 +21,7 @@
 #include <stddef.h>
 
 #include "base/bytes.h"
+#include "cluster/transport/frame_body.h"
 #include "cluster/transport/outbox.h"
 #include "cluster/transport/wire.h"
 #include "log/members.h"
@@ -37,10 +39,10 @@ struct ary_peers_handler {
 	/* Called when an unknown node has sent a HELLO frame with BODY. Returns whether to accept
 	 * that node as a peer, which gives it a peer index. */
 	bool (*admit)(void *context, struct ary_bytes body);
-	/* Handles a frame from peer FROM. BODY is borrowed until the return. False: the frame is
-	 * invalid, and the connection is closed. */
+	/* Handles a frame from peer FROM. BODY is borrowed until the return; its unread bytes are
+	 * then skipped. False: the frame is invalid, and the connection is closed. */
 	bool (*on_frame)(void *context, size_t from, enum ary_frame_kind kind,
-			 struct ary_bytes body);
+			 struct ary_frame_body *body);
 	/* A connection has begun with ARY_FRAME_COPY, whose body is BODY. Sends the segment files
 	 * on LINK, and returns. */
 	void (*serve_copy)(void *context, struct ary_link *link, struct ary_bytes body);
@@ -85,6 +87,10 @@ bool ary_peers_send_now(struct ary_peers *peers, size_t to, struct ary_bytes fra
 
 /* As ary_peers_send, but takes a reference to SHARED instead of copying large frames. */
 bool ary_peers_send_shared(struct ary_peers *peers, size_t to, struct ary_shared_frames *shared);
+
+/* As ary_peers_send, but takes the buffer of large FRAMES instead of copying it. The caller still
+ * releases FRAMES. */
+bool ary_peers_send_buffer(struct ary_peers *peers, size_t to, struct ary_buf *frames);
 
 /* Returns a number above all peer indexes that are in use. A lower index may be free: it then
  * behaves as a paused peer with an empty name. */

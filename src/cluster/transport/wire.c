@@ -34,6 +34,11 @@ void ary_frame_end(struct ary_buf *out, size_t start)
 	write_little(out->data + start, out->size - start - ARY_FRAME_HEAD_BYTES, 4);
 }
 
+void ary_frame_extend(struct ary_buf *frame, uint64_t bytes)
+{
+	write_little(frame->data, read_little(frame->data, 4) + bytes, 4);
+}
+
 bool ary_wire_put_number(struct ary_buf *out, uint64_t number)
 {
 	uint8_t bytes[8];

@@ -65,6 +65,9 @@ ARY_MUST_CHECK bool ary_frame_begin(struct ary_buf *out, enum ary_frame_kind kin
 /* Ends the frame that begins at START: fills in its size. */
 void ary_frame_end(struct ary_buf *out, size_t start);
 
+/* Adds BYTES, which are sent after FRAME, to the size in FRAME's head. */
+void ary_frame_extend(struct ary_buf *frame, uint64_t bytes);
+
 ARY_MUST_CHECK bool ary_wire_put_number(struct ary_buf *out, uint64_t number);
 ARY_MUST_CHECK bool ary_wire_put_text(struct ary_buf *out, struct ary_bytes text);
 

@@ -439,15 +439,14 @@ static void set_file_end(struct ary_store *store, const struct ary_append *appen
 		ary_segment_preallocate(segment, (size_t)bytes_to_preallocate(store));
 }
 
-enum ary_status ary_append_write(struct ary_store *store, const struct ary_append *append,
-				 struct ary_error *err)
+static inline enum ary_status write_lines(struct ary_store *store, const struct ary_append *append,
+					  struct ary_bytes lines, struct ary_error *err)
 {
 	struct ary_committer *committer = &store->committer;
 	/* The locations of the group's records were computed from this segment and offset. */
 	ARY_CHECK(append->active == committer->active && !append->active->sealed);
 	ARY_CHECK(append->offset == ary_segment_bytes(append->active->segment));
-	enum ary_status status =
-		ary_segment_append(append->active->segment, ary_buf_view(&committer->lines), err);
+	enum ary_status status = ary_segment_append(append->active->segment, lines, err);
 	if (status != ARY_OK) {
 		/* A full disk may have room again later. Any other error may mean a failing
 		 * disk. */
@@ -455,10 +454,32 @@ enum ary_status ary_append_write(struct ary_store *store, const struct ary_appen
 			ary_store_set_read_only(store, err);
 		return status;
 	}
-	ary_space_note_appended(store, committer->lines.size);
+	ary_space_note_appended(store, lines.size);
+	return ARY_OK;
+}
+
+enum ary_status ary_append_write(struct ary_store *store, const struct ary_append *append,
+				 struct ary_error *err)
+{
+	struct ary_committer *committer = &store->committer;
+	enum ary_status status = write_lines(store, append, ary_buf_view(&committer->lines), err);
+	if (status != ARY_OK)
+		return status;
 	set_file_end(store, append);
 	committer->times.written_ns = ary_monotonic_ns(store->options.env);
 	return ARY_OK;
+}
+
+enum ary_status ary_append_write_with(struct ary_store *store, struct ary_append *append,
+				      struct ary_bytes lines, struct ary_error *err)
+{
+	struct ary_committer *committer = &store->committer;
+	enum ary_status status = write_lines(store, append, ary_buf_view(&committer->lines), err);
+	if (status != ARY_OK)
+		return status;
+	committer->dirty = committer->wrote = true;
+	append->offset += committer->lines.size;
+	return write_lines(store, append, lines, err);
 }
 
 enum ary_status ary_append_commit(struct ary_store *store, struct ary_append *append,

@@ -109,6 +109,12 @@ ARY_MUST_CHECK enum ary_status ary_append_write(struct ary_store *store,
 						const struct ary_append *append,
 						struct ary_error *err);
 
+/* As ary_append_write, and then writes LINES without copying them. The group has only local
+ * records, which stay in the segment if that second write fails. Marks the store as dirty. */
+ARY_MUST_CHECK enum ary_status ary_append_write_with(struct ary_store *store,
+						     struct ary_append *append,
+						     struct ary_bytes lines, struct ary_error *err);
+
 /* Updates the statistics of the segment and of the store for the group APPEND, which has just been
  * written. */
 void ary_append_account(struct ary_store *store, const struct ary_append *append);

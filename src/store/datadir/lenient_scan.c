@@ -8,7 +8,7 @@
 #include "base/check.h"
 #include "base/number.h"
 
-enum { WINDOW_BYTES = 2 * ARY_RECORD_LINE_BYTES_MAX };
+enum { WINDOW_BYTES = 2 * ARY_RECORD_LINE_BYTES_MAX, SHORT_READ_BYTES = 256 * 1024 };
 
 /* The smallest unit in which a disk fails to read. */
 enum { BLOCK_BYTES = 4096 };
@@ -61,28 +61,36 @@ static enum ary_status read_bytes(struct ary_file *file, uint64_t offset, uint8_
 	return status == ARY_IO ? ARY_OK : status;
 }
 
-/* Refills the window, so that it holds a line of maximum length from `at` on, or the rest of the
- * file. */
+/* Whether the window holds the whole line at `at`, or the rest of the file. Without
+ * `has_short_window`, that line is taken to have the maximum length. */
+static bool is_filled(const struct ary_lenient_scan *scan)
+{
+	struct ary_bytes rest = rest_of(scan);
+	return rest.size >= ARY_RECORD_LINE_BYTES_MAX || scan->at + rest.size == end_of(scan) ||
+	       (scan->has_short_window && memchr(rest.data, '\n', rest.size) != NULL);
+}
+
 static enum ary_status fill(struct ary_lenient_scan *scan, struct ary_error *err)
 {
-	uint64_t file_bytes = end_of(scan);
 	if (scan->data == NULL)
 		scan->data = ary_try_alloc(WINDOW_BYTES);
 	if (scan->data == NULL)
 		return ary_fail(err, ARY_NO_MEMORY, "no memory to read a segment");
-	struct ary_bytes rest = rest_of(scan);
-	uint64_t left = file_bytes - scan->at - rest.size;
-	if (rest.size >= ARY_RECORD_LINE_BYTES_MAX || left == 0)
-		return ARY_OK;
-	memmove(scan->data, rest.data, rest.size);
-	scan->data_offset = scan->at;
-	scan->size = rest.size;
-	size_t wanted = (size_t)ary_min_u64(left, WINDOW_BYTES - rest.size);
-	enum ary_status status = read_bytes(ary_segment_file(scan->segment), scan->at + rest.size,
-					    scan->data + rest.size, wanted, err);
-	if (status == ARY_OK)
+	while (!is_filled(scan)) {
+		struct ary_bytes rest = rest_of(scan);
+		uint64_t offset = scan->at + rest.size;
+		size_t room = scan->has_short_window ? SHORT_READ_BYTES : WINDOW_BYTES - rest.size;
+		size_t wanted = (size_t)ary_min_u64(end_of(scan) - offset, room);
+		memmove(scan->data, rest.data, rest.size);
+		scan->data_offset = scan->at;
+		scan->size = rest.size;
+		enum ary_status status = read_bytes(ary_segment_file(scan->segment), offset,
+						    scan->data + rest.size, wanted, err);
+		if (status != ARY_OK)
+			return status;
 		scan->size += wanted;
-	return status;
+	}
+	return ARY_OK;
 }
 
 /* Decodes LINE, which ends with a newline. CORRUPT if LINE is not intact. */

@@ -32,6 +32,8 @@ struct ary_lenient_scan {
 	struct ary_segment *segment;
 	ary_lenient_scan_on_damage on_damage; /* may be NULL */
 	void *context;
+	/* Buffer little more than one line, to save memory. Not for ary_lenient_scan_ahead. */
+	bool has_short_window;
 	/* Private state. */
 	uint64_t at;	      /* file offset; everything before it has been returned */
 	uint64_t end;	      /* file offset at which the scan stops; 0: at the end of the file */

@@ -8,6 +8,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/diag.h"
+#include "base/memory/memory.h"
 #include "base/number.h"
 #include "log/filename.h"
 #include "log/scan.h"
@@ -197,6 +198,20 @@ static enum ary_status write_uncommitted(struct ary_store *store, const struct a
 	return ARY_OK;
 }
 
+/* Writes the group in APPEND, followed by the leader's LINES. Does not sync. */
+static enum ary_status write_entries(struct ary_store *store, struct ary_append *append,
+				     struct ary_bytes lines, struct ary_error *err)
+{
+	/* A copy saves a system call, but may take only this fraction of the cap. */
+	enum { COPY_DIVISOR = 16 };
+	if (lines.size > ary_memory_cap(ARY_MEMORY_PEERS) / COPY_DIVISOR)
+		return ary_append_write_with(store, append, lines, err);
+	if (ary_buf_append(&store->committer.lines, lines))
+		return write_uncommitted(store, append, err);
+	ary_append_discard(store, append);
+	return ary_fail(err, ARY_NO_MEMORY, "no memory for the records of another node");
+}
+
 enum ary_status ary_raft_log_append(struct ary_store *store, struct ary_bytes lines, uint64_t last,
 				    uint64_t committed, struct ary_error *err)
 {
@@ -213,11 +228,7 @@ enum ary_status ary_raft_log_append(struct ary_store *store, struct ary_bytes li
 	status = ary_append_begin(store, &append, err);
 	if (status != ARY_OK)
 		return status;
-	if (!ary_buf_append(&store->committer.lines, lines)) {
-		ary_append_discard(store, &append);
-		return ary_fail(err, ARY_NO_MEMORY, "no memory for the records of another node");
-	}
-	status = write_uncommitted(store, &append, err);
+	status = write_entries(store, &append, lines, err);
 	if (status == ARY_OK)
 		store->committer.seq = last;
 	return status;

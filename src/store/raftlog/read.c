@@ -10,7 +10,58 @@
  * batches. */
 static bool has_room(const struct ary_raft_log_chunk *chunk)
 {
-	return chunk->count < chunk->count_max && chunk->lines.size < chunk->bytes_max;
+	return chunk->count < chunk->count_max && chunk->lines.size < chunk->bytes_max &&
+	       chunk->tail.bytes == 0;
+}
+
+static void drop_tail(struct ary_raft_log_chunk *chunk)
+{
+	ary_segment_unref(chunk->tail.segment);
+	chunk->tail = (struct ary_segment_range){.bytes = 0};
+}
+
+static enum ary_status copy_lines(struct ary_raft_log_chunk *chunk, struct ary_bytes lines,
+				  struct ary_error *err)
+{
+	return ary_buf_append(&chunk->lines, lines)
+		       ? ARY_OK
+		       : ary_fail(err, ARY_NO_MEMORY, "no memory to read the log");
+}
+
+/* Moves the tail of CHUNK to its lines. */
+static enum ary_status load_tail(struct ary_raft_log_chunk *chunk, struct ary_error *err)
+{
+	const struct ary_segment_range *tail = &chunk->tail;
+	struct ary_buf lines = {0};
+	enum ary_status status = ary_segment_read_line(tail->segment, tail->offset,
+						       (uint32_t)tail->bytes, &lines, err);
+	if (status == ARY_OK)
+		status = copy_lines(chunk, ary_buf_view(&lines), err);
+	ary_buf_release(&lines);
+	drop_tail(chunk);
+	return status;
+}
+
+/* Adds LINE, which CURSOR has just read, to the lines or the tail of CHUNK. */
+static enum ary_status add_line(struct ary_raft_log_chunk *chunk,
+				const struct ary_log_cursor *cursor, struct ary_bytes line,
+				struct ary_error *err)
+{
+	struct ary_segment_range *tail = &chunk->tail;
+	struct ary_segment *segment = cursor->segments[cursor->current].segment;
+	enum ary_status status = ARY_OK;
+	if (!chunk->may_have_tail ||
+	    chunk->lines.size + tail->bytes + line.size <= chunk->bytes_max)
+		return copy_lines(chunk, line, err);
+	/* A tail is one range, so it begins again if something interrupts the batch on disk. */
+	if (tail->bytes > 0 &&
+	    (tail->segment != segment || tail->offset + tail->bytes != cursor->line_offset))
+		status = load_tail(chunk, err);
+	if (tail->bytes == 0)
+		*tail = (struct ary_segment_range){ary_segment_ref(segment), cursor->line_offset,
+						   0};
+	tail->bytes += line.size;
+	return status;
 }
 
 /* Reads the line of the next Raft entry after SEQ. Skips the records that are not replicated, such
@@ -47,6 +98,7 @@ static enum ary_status read_records(struct ary_raft_log_reader *reader, uint64_t
 		if (line.size == 0 || ary_record_before(&cursor->record) != seq) {
 			chunk->count = whole_count;
 			chunk->lines.size = whole_bytes;
+			drop_tail(chunk);
 			/* The cursor may be beyond the next wanted entry. Force a seek. */
 			reader->seq = UINT64_MAX;
 			return whole_count > 0 || line.size == 0 ? ARY_OK : fail_gone(seq + 1, err);
@@ -58,8 +110,9 @@ static enum ary_status read_records(struct ary_raft_log_reader *reader, uint64_t
 			cursor->has_position = false;
 			return ARY_OK;
 		}
-		if (!ary_buf_append(&chunk->lines, line))
-			return ary_fail(err, ARY_NO_MEMORY, "no memory to read the log");
+		status = add_line(chunk, cursor, line, err);
+		if (status != ARY_OK)
+			return status;
 		chunk->count += cursor->record.seq - seq;
 		reader->seq = seq = cursor->record.seq;
 		batch = cursor->record.batch;

@@ -6,6 +6,7 @@
 #ifndef ARY_STORE_RAFTLOG_READ_H
 #define ARY_STORE_RAFTLOG_READ_H
 
+#include "log/segment.h"
 #include "store/core/log_cursor.h"
 
 /* The leader's read cursor for one follower. All zero: no position yet. */
@@ -17,8 +18,13 @@ struct ary_raft_log_reader {
 struct ary_raft_log_chunk {
 	uint64_t count_max; /* set by the caller; soft limit of `count` */
 	uint64_t bytes_max; /* set by the caller; soft limit of the size of `lines` */
+	bool may_have_tail; /* set by the caller */
 	struct ary_buf lines;
-	uint64_t count; /* how many seqs `lines` advances: one for each entry, more for a Jump */
+	/* With `may_have_tail`: the last entries, if they would take `lines` beyond `bytes_max`.
+	 * They are verified, but stay on disk. The caller unrefs the segment, also after a
+	 * failure. */
+	struct ary_segment_range tail;
+	uint64_t count; /* how many seqs the chunk advances: one for each entry, more for a Jump */
 };
 
 /* Appends the entries after SEQ to the lines of CHUNK: whole batches only, but at least one entry

@@ -26,6 +26,8 @@
 enum {
 	/* The size limit of a value that is updated, of a patch, and of the result. */
 	ARY_UPDATE_BYTES_MAX = 1 << 20,
+	/* Reading and outlining a document usually takes up to this many times its size. */
+	ARY_UPDATE_DOCUMENT_COPIES = 4,
 	/* An update that is this old fails with BUSY at the next conflict with another write. */
 	ARY_UPDATE_CONFLICT_MS = 5000,
 	/* The longest text of a counter: a sign and 19 digits. */

@@ -1,13 +1,18 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a write that a leader has refused is retried, but neither for ever nor on a node that
- * has failed. A leader of an older version gets no write that it cannot decode. */
+ * has failed. A leader of an older version gets no write that it cannot decode. A follower keeps to
+ * the leader's window. */
 /* Tier: tsan */
 #include "cluster/forward.h"
 
+#include <stdio.h>
+
 #include "cluster/cluster_private.h"
+#include "cluster/write_codec.h"
 #include "lib/sim/fault_env.h"
 #include "lib/test.h"
 #include "lib/tmpdir.h"
+#include "net/socket.h"
 #include "store/update/update.h"
 
 static const uint64_t ELECTION_MS = 3600000;
@@ -35,6 +40,7 @@ static int setup(void **state)
 	struct ary_cluster_options options = {
 		.env = fault_env_env(faults),
 		.path = dir.path,
+		.version = "1",
 		.peers = {.names = {"127.0.0.1:0"}, .count = 1},
 		.election_ms = ELECTION_MS,
 	};
@@ -107,4 +113,63 @@ TEST(a_leader_that_cannot_fence_gets_no_fenced_update)
 	/* The node can stop only when the change of `setup` has its answer. */
 	atomic_store(&cluster->is_broken, true);
 	ary_membership_abort_all(&cluster->membership);
+}
+
+/* Makes peer 1 the ready leader: a socket that reads nothing. Returns the socket. */
+static int follow_silent_leader(void)
+{
+	char name[ARY_MEMBER_ADDRESS_BYTES];
+	struct ary_address bound;
+	size_t peer;
+	int fd;
+
+	assert_int_equal(ary_net_listen(&cluster->options.peers.addresses[0], &fd, &bound, NULL),
+			 ARY_OK);
+	snprintf(name, sizeof(name), "127.0.0.1:%u", (unsigned)bound.port);
+	assert_int_equal(ary_peers_add(cluster->peers, name, &peer, NULL), ARY_OK);
+	while (!ary_peers_is_connected(cluster->peers, peer))
+		ary_thread_sleep(1);
+	ary_mutex_lock(&cluster->lock);
+	cluster->node.cluster = 1;
+	cluster->hellos[peer] = (struct ary_hello){.is_known = true, .id = 7, .cluster = 1};
+	cluster->view = (struct ary_view){.term = 2, .leader = 7};
+	ary_mutex_unlock(&cluster->lock);
+	cluster->forwards.ready_term = 2;
+	return fd;
+}
+
+/* Answers the last write that was sent with BUSY. WINDOW_BYTES 0: as an earlier version does. */
+static void answer_last(uint64_t window_bytes)
+{
+	struct ary_buf body = {0};
+
+	assert_true(ary_wire_put_number(&body, cluster->forwards.id));
+	assert_true(ary_write_codec_put_busy(&body, &(struct ary_write_head){.count = 1}));
+	assert_true(window_bytes == 0 || ary_wire_put_number(&body, window_bytes));
+	assert_true(ary_forwards_handle_result(&cluster->forwards, 1, ary_buf_view(&body)));
+	ary_buf_release(&body);
+}
+
+TEST(writes_wait_for_the_window)
+{
+	enum { WRITES = 6 };
+	struct ary_write writes[WRITES];
+	int fd = follow_silent_leader();
+
+	for (size_t i = 0; i < WRITES; i++) {
+		writes[i] = (struct ary_write){.op = ARY_WRITE_SET, .done = count_answer};
+		ary_forwards_propose(&cluster->forwards, &writes[i]);
+		if (i == 0)
+			answer_last(1);
+	}
+	assert_int_equal(writes[0].status, ARY_BUSY);
+	assert_int_equal(ary_forwards_count(&cluster->forwards), 2);
+	answer_last(2 * sizeof(*writes));
+	assert_int_equal(ary_forwards_count(&cluster->forwards), 4);
+	answer_last(0);
+	assert_int_equal(ary_forwards_count(&cluster->forwards), WRITES);
+	ary_forwards_peer_lost(&cluster->forwards, 1);
+	atomic_store(&cluster->is_broken, true);
+	ary_membership_abort_all(&cluster->membership);
+	ary_net_close(fd);
 }

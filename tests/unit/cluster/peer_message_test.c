@@ -86,10 +86,10 @@ static bool accepts(struct ary_buf *lines, uint64_t last)
 	struct ary_buf frame = {0};
 
 	assert_true(ary_wire_put_message(&frame, &message, ary_buf_view(lines)));
-	const struct ary_bytes body = {frame.data + ARY_FRAME_HEAD_BYTES,
-				       frame.size - ARY_FRAME_HEAD_BYTES};
+	struct ary_frame_body body = {
+		.start = ary_bytes_skip(ary_buf_view(&frame), ARY_FRAME_HEAD_BYTES)};
 	bool is_accepted =
-		cluster->options.peers.handler.on_frame(cluster, 0, ARY_FRAME_RAFT, body);
+		cluster->options.peers.handler.on_frame(cluster, 0, ARY_FRAME_RAFT, &body);
 	ary_buf_release(&frame);
 	ary_buf_release(lines);
 	return is_accepted;

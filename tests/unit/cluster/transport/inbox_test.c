@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: messages that wait together are handled as one if that means the same, and in their
- * order otherwise. */
+ * order otherwise. With a memory cap, entries wait until earlier ones are handled. */
 /* Tier: asan */
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/memory/memory.h"
 #include "cluster/transport/inbox.h"
 #include "lib/test.h"
 
@@ -22,6 +23,7 @@ static int set_up(void **state)
 static int tear_down(void **state)
 {
 	(void)state;
+	ary_memory_set_limit(0, 0);
 	ary_inbox_release(&inbox);
 	return 0;
 }
@@ -65,7 +67,7 @@ static void expect(uint64_t seq, const char *lines, uint64_t committed)
 	assert_memory_equal(inbound->lines.data != NULL ? (const char *)inbound->lines.data : "",
 			    lines, strlen(lines));
 	assert_int_equal(inbound->terms.size, 8 * inbound->message.count);
-	ary_inbound_message_free(inbound);
+	ary_inbox_finish(&inbox, inbound);
 }
 
 TEST(records_in_a_row_are_taken_together)
@@ -126,7 +128,7 @@ TEST(a_jump_stays_alone)
 	assert_int_equal(jump->message.seq, 5);
 	assert_int_equal(jump->message.count, seq - 5);
 	assert_int_equal(jump->terms.size, 8);
-	ary_inbound_message_free(jump);
+	ary_inbox_finish(&inbox, jump);
 	expect(seq, "2147483654\n", 3);
 }
 
@@ -158,7 +160,7 @@ TEST(what_is_taken_together_has_a_limit)
 
 		assert_int_equal(inbound->message.seq, seq);
 		assert_int_equal(inbound->lines.size, LARGE_BYTES);
-		ary_inbound_message_free(inbound);
+		ary_inbox_finish(&inbox, inbound);
 	}
 }
 
@@ -170,4 +172,69 @@ TEST(what_is_put_back_comes_next)
 	expect(4, "5\n", 3);
 	expect(9, "10\n", 3);
 	assert_null(ary_inbox_take(&inbox));
+}
+
+/* Sets the lowest cap. Returns the room for entries. */
+static uint64_t limit_memory(void)
+{
+	ary_memory_set_limit(64 << 20, 0);
+	(void)ary_memory_set_index_bytes(64 << 20);
+	return ary_memory_cap(ARY_MEMORY_PEERS) / 2;
+}
+
+TEST(entries_fit_within_the_cap_or_alone)
+{
+	put(make(4, 1, 3));
+	assert_true(ary_inbox_has_room(&inbox, LARGE_BYTES));
+	uint64_t left = limit_memory() - strlen("5\n");
+	struct ary_inbound_message *taken = ary_inbox_take(&inbox);
+	assert_true(ary_inbox_has_room(&inbox, left));
+	assert_false(ary_inbox_has_room(&inbox, left + 1));
+	ary_inbox_finish(&inbox, taken);
+	assert_true(ary_inbox_has_room(&inbox, LARGE_BYTES));
+}
+
+static void finish_first(void *context)
+{
+	(void)context;
+	ary_inbox_finish(&inbox, ary_inbox_take(&inbox));
+}
+
+TEST(a_receiver_waits_unless_the_inbox_is_stalled)
+{
+	enum { HOUR_MS = 3600000 };
+	struct ary_thread thread = {0};
+
+	(void)limit_memory();
+	put(make(4, 1, 3));
+	assert_false(ary_inbox_wait_for_room(&inbox, LARGE_BYTES, 1));
+	assert_false(ary_inbox_wait_for_room(&inbox, LARGE_BYTES, HOUR_MS));
+	finish_first(NULL);
+	put(make(5, 1, 3));
+	assert_int_equal(ary_thread_start(&thread, "commit", finish_first, NULL, NULL), ARY_OK);
+	assert_true(ary_inbox_wait_for_room(&inbox, LARGE_BYTES, HOUR_MS));
+	ary_thread_join(&thread);
+}
+
+TEST(a_placeholder_is_handled_after_earlier_entries)
+{
+	struct ary_inbound_message *heartbeat = make(5, 0, 5);
+
+	heartbeat->is_placeholder = true;
+	put(make(4, 1, 3));
+	put(heartbeat);
+	expect(4, "5\n", 3);
+	expect(5, "", 5);
+}
+
+TEST(heartbeats_do_not_pile_up)
+{
+	uint64_t room = limit_memory();
+	struct ary_inbound_message *last = make(4, 0, 3);
+
+	for (uint64_t bytes = 0; bytes < room; bytes += sizeof(*last))
+		put(make(4, 0, 3));
+	assert_false(ary_inbox_put(&inbox, last));
+	expect(4, "", 3);
+	put(last);
 }

@@ -13,9 +13,13 @@
 #include "env/env.h"
 #include "env/thread.h"
 #include "lib/test.h"
+#include "lib/tmpdir.h"
 #include "net/socket.h"
 
 enum { NODES = 2, TRIES_MAX = 6000, PAUSE_MS = 10, LATE_MS = 100, LARGE_BYTES = 16 << 20 };
+
+/* A node does not read a frame of this size. */
+enum { SKIPPED_BYTES = 3 * ARY_FRAME_BODY_START_BYTES + 1 };
 
 struct node {
 	struct ary_peers *peers;
@@ -58,13 +62,19 @@ static void reply_late(struct node *node, size_t to)
 	atomic_store(&node->stage, STAGE_REPLIED);
 }
 
-static bool take(void *context, size_t from, enum ary_frame_kind kind, struct ary_bytes body)
+static bool take(void *context, size_t from, enum ary_frame_kind kind, struct ary_frame_body *body)
 {
 	struct node *node = context;
+	struct ary_buf whole = {0};
+	size_t size = ary_frame_body_size(body);
+	bool is_read = size == SKIPPED_BYTES || ary_frame_body_read(body, &whole);
 
+	ary_buf_release(&whole);
+	if (!is_read)
+		return false;
 	if (kind == ARY_FRAME_HELLO)
 		atomic_fetch_add(&node->hellos, 1);
-	else if (atomic_exchange(&node->bytes, body.size) < body.size)
+	else if (atomic_exchange(&node->bytes, size) < size)
 		atomic_fetch_add(&node->growths, 1);
 	if (kind == ARY_FRAME_LOST)
 		atomic_fetch_add(&node->losses, 1);
@@ -173,6 +183,9 @@ TEST(frames_of_any_size_arrive)
 	start_both(nodes);
 	send_frame(nodes, 100);
 	send_frame(nodes, ARY_FRAME_BYTES_MAX);
+	send_frame(nodes, ARY_FRAME_BODY_START_BYTES);
+	send_frame(nodes, ARY_FRAME_BODY_START_BYTES + 1);
+	send_frame(nodes, SKIPPED_BYTES);
 	send_frame(nodes, 200);
 	for (size_t i = 0; i < NODES; i++)
 		ary_peers_stop(nodes[i].peers);
@@ -216,6 +229,57 @@ TEST(replies_end_before_the_connections)
 	ary_peers_stop(nodes[1].peers);
 	assert_int_equal(atomic_load(&nodes[1].stage), STAGE_REPLIED);
 	ary_peers_stop(nodes[0].peers);
+}
+
+/* Returns a frame of SIZE bytes, followed by a tail with all of SEGMENT. */
+static struct ary_shared_frames *make_tailed_frame(size_t size, struct ary_segment *segment,
+						   uint64_t generation)
+{
+	static _Atomic uint64_t log_generation = 2;
+	struct ary_buf frame = make_frame(size);
+
+	ary_frame_extend(&frame, ary_segment_bytes(segment));
+	struct ary_shared_frames *frames = ary_shared_frames_create(&frame);
+	frames->tail =
+		(struct ary_segment_range){ary_segment_ref(segment), 0, ary_segment_bytes(segment)};
+	frames->log_generation = &log_generation;
+	frames->tail_generation = generation;
+	return frames;
+}
+
+TEST(a_tail_is_sent_unless_the_log_was_truncated)
+{
+	struct node nodes[NODES] = {{.stage = STAGE_NONE}, {.stage = STAGE_NONE}};
+	struct ary_buf lines = make_frame(100000);
+	struct ary_segment *segment;
+	struct ary_dir *dir;
+	struct tmpdir tmpdir;
+
+	tmpdir_create(&tmpdir);
+	assert_int_equal(ary_dir_open(ary_env_posix(), tmpdir.path, false, &dir, NULL), ARY_OK);
+	assert_int_equal(ary_segment_create(dir, 0, false, 0, &segment, NULL), ARY_OK);
+	assert_int_equal(ary_segment_append(segment, ary_buf_view(&lines), NULL), ARY_OK);
+	struct ary_shared_frames *valid = make_tailed_frame(10, segment, 2);
+	struct ary_shared_frames *stale = make_tailed_frame(20, segment, 1);
+	start_both(nodes);
+	assert_true(ary_peers_send_shared(nodes[0].peers, 1, valid));
+	for (int i = 0; i < TRIES_MAX && atomic_load(&nodes[1].bytes) == 0; i++)
+		ary_thread_sleep(PAUSE_MS);
+	assert_int_equal(atomic_load(&nodes[1].bytes), 10 + lines.size);
+	assert_true(ary_peers_send_shared(nodes[0].peers, 1, stale));
+	for (int i = 0; i < TRIES_MAX && atomic_load(&nodes[1].losses) == 0; i++)
+		ary_thread_sleep(PAUSE_MS);
+	for (size_t i = 0; i < NODES; i++)
+		ary_peers_stop(nodes[i].peers);
+	assert_int_equal(atomic_load(&nodes[1].losses), 1);
+	assert_int_equal(atomic_load(&nodes[1].growths), 1);
+	ary_shared_frames_unref(valid);
+	ary_shared_frames_unref(stale);
+	assert_false(ary_segment_has_other_refs(segment));
+	ary_segment_unref(segment);
+	ary_dir_close(dir);
+	ary_buf_release(&lines);
+	tmpdir_remove(&tmpdir);
 }
 
 /* The other node reads nothing, so there is no room for a reply. */

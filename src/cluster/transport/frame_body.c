@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: MIT */
+#include "cluster/transport/frame_body.h"
+
+#include "base/memory/memory.h"
+#include "base/number.h"
+#include "env/pages.h"
+
+enum { SKIP_BYTES = 4096 };
+
+size_t ary_frame_body_size(const struct ary_frame_body *body)
+{
+	return body->start.size + body->unread_bytes;
+}
+
+bool ary_frame_body_read(struct ary_frame_body *body, struct ary_buf *out)
+{
+	/* A frame beyond the cap needs the memory that earlier requests have left in the heap. */
+	if (body->unread_bytes > ary_memory_cap(ARY_MEMORY_PEERS))
+		ary_pages_trim();
+	if (!ary_buf_reserve(out, ary_frame_body_size(body)) || !ary_buf_append(out, body->start))
+		return false;
+	if (body->unread_bytes > 0 &&
+	    ary_link_receive(body->link, out->data + out->size, body->unread_bytes, NULL) != ARY_OK)
+		return false;
+	out->size += body->unread_bytes;
+	body->unread_bytes = 0;
+	return true;
+}
+
+bool ary_frame_body_skip(struct ary_frame_body *body)
+{
+	while (body->unread_bytes > 0) {
+		uint8_t bytes[SKIP_BYTES];
+		size_t size = (size_t)ary_min_u64(body->unread_bytes, sizeof(bytes));
+
+		if (ary_link_receive(body->link, bytes, size, NULL) != ARY_OK)
+			return false;
+		body->unread_bytes -= size;
+	}
+	return true;
+}
