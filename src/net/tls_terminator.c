@@ -19,6 +19,8 @@
 enum {
 	EVENTS_MAX = 64,
 	ACCEPTS_MAX = 16,
+	/* If the handshakes of one iteration take longer, fewer clients are accepted at once. */
+	HANDSHAKES_MS_MAX = 30,
 	/* How long to wait if the server or the system has no room for a connection. */
 	PAUSE_MS = 10,
 	/* How long a client may take to close its connection after the end of the reply. */
@@ -51,6 +53,8 @@ struct ary_tls_terminator {
 	struct ary_tls_credentials *credentials; /* for new handshakes */
 	bool is_listening;
 	uint64_t listens_from_ms;
+	unsigned accepts;	/* the size of the last batch of new clients */
+	uint64_t handshakes_ms; /* time spent in handshakes since that batch */
 	uint64_t now_ms;
 	uint64_t ends_ms; /* the thread's copy of `stop_ms`; 0: no stop was requested */
 
@@ -198,9 +202,24 @@ static void add_connection(struct ary_tls_terminator *tls, int fd)
 	set_state(tls, connection, ARY_TLS_HANDSHAKE, true);
 }
 
+static void report_backlog(const struct ary_tls_terminator *tls, uint64_t backlog_ms)
+{
+	if (tls->options.backlog_ms != NULL)
+		*tls->options.backlog_ms = backlog_ms;
+}
+
+/* Each step of an open connection waits for one batch of handshakes. So if the CPU is short,
+ * batches are small, and new clients wait in the backlog instead. */
 static void accept_some(struct ary_tls_terminator *tls)
 {
-	for (int i = 0; i < ACCEPTS_MAX; i++) {
+	uint64_t backlog_ms = 0;
+
+	if (tls->handshakes_ms > HANDSHAKES_MS_MAX)
+		tls->accepts = 1;
+	else if (tls->accepts < ACCEPTS_MAX)
+		tls->accepts++;
+	tls->handshakes_ms = 0;
+	for (unsigned i = 1; i <= tls->accepts; i++) {
 		int fd;
 		enum ary_status status =
 			has_memory(tls) ? ary_net_accept(tls->options.listen_fd, &fd) : ARY_BUSY;
@@ -208,9 +227,12 @@ static void accept_some(struct ary_tls_terminator *tls)
 		if (status == ARY_BUSY)
 			tls->listens_from_ms = tls->now_ms + PAUSE_MS;
 		if (status != ARY_OK)
-			return;
+			break;
+		if (i == tls->accepts)
+			backlog_ms = ary_net_backlog_ms(tls->options.listen_fd, fd);
 		add_connection(tls, fd);
 	}
+	report_backlog(tls, backlog_ms);
 }
 
 /* Whether to accept more clients. While there is no room, they wait in the listen backlog, as they
@@ -232,6 +254,7 @@ static void update_listening(struct ary_tls_terminator *tls)
 
 	if (listens == tls->is_listening)
 		return;
+	report_backlog(tls, 0);
 	tls->is_listening = listens &&
 			    ary_poller_want(&tls->poller, fd, &tls->options, ARY_WANT_READ, false);
 	if (!listens)
@@ -279,6 +302,17 @@ static void report_refusal(const struct ary_tls_terminator *tls,
 	tls->options.refused(connection->address, reason);
 }
 
+static enum ary_tls_state handshake(struct ary_tls_terminator *tls,
+				    struct ary_tls_connection *connection)
+{
+	uint64_t begin_ms = ary_monotonic_ms(ary_env_posix());
+	enum ary_tls_state state = ary_tls_connection_handshake(connection, tls->credentials,
+								tls->options.plain_reply);
+
+	tls->handshakes_ms += ary_monotonic_ms(ary_env_posix()) - begin_ms;
+	return state;
+}
+
 static void handle_event(struct ary_tls_terminator *tls, const struct ary_poller_event *event)
 {
 	struct ary_tls_connection *connection;
@@ -294,8 +328,7 @@ static void handle_event(struct ary_tls_terminator *tls, const struct ary_poller
 	case ARY_TLS_GONE:
 		return;
 	case ARY_TLS_HANDSHAKE:
-		state = ary_tls_connection_handshake(connection, tls->credentials,
-						     tls->options.plain_reply);
+		state = handshake(tls, connection);
 		if (state == ARY_TLS_READY && open_connection(tls, connection))
 			return;
 		if (state == ARY_TLS_CLOSING && tls->options.refused != NULL)
@@ -334,6 +367,7 @@ static void quiesce(struct ary_tls_terminator *tls)
 		ary_poller_remove(&tls->poller, tls->options.listen_fd);
 	tls->is_listening = false;
 	tls->options.listen_fd = -1;
+	report_backlog(tls, 0);
 	drop_all(tls, ARY_TLS_HANDSHAKE);
 	drop_all(tls, ARY_TLS_READY);
 }

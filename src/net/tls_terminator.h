@@ -36,6 +36,9 @@ struct ary_tls_terminator_options {
 	 * on the TLS thread, until ary_tls_terminator_quiesce. */
 	uint64_t (*sessions_max)(void *context);
 	void *context;
+	/* Gets the wait in the listen backlog (ary_net_backlog_ms). May be NULL. Borrowed until
+	 * ary_tls_terminator_quiesce. */
+	_Atomic uint64_t *backlog_ms;
 	struct ary_bytes plain_reply;  /* sent to clients that speak HTTP without TLS; borrowed */
 	unsigned handshakes_max;       /* most handshakes in progress at once */
 	unsigned connections_max;      /* most connections, not counting handshakes */

@@ -89,8 +89,9 @@ enum ary_step ary_shed_check(struct ary_api *api, struct ary_call *call)
 	enum ary_codel_verdict verdict =
 		ary_codel_judge(&queue->codel, now_ns / 1000000, waited_ms);
 
-	if (verdict == ARY_CODEL_SERVE || worked_ns < queue->reads * REFUSAL_NS ||
-	    !is_shed(&queue->codel, verdict, call, waited_ms))
+	if (verdict == ARY_CODEL_DROP && worked_ns < queue->reads * REFUSAL_NS)
+		verdict = ARY_CODEL_DROP_ABANDONED;
+	if (!is_shed(&queue->codel, verdict, call, waited_ms))
 		return ARY_STEP_GO_ON;
 	return refuse(api, call, "CPU");
 }

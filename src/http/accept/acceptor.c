@@ -31,6 +31,7 @@ struct inbox {
 
 struct ary_acceptor {
 	int listen_fd;
+	_Atomic uint64_t given_backlog_ms;
 	struct ary_budget room;
 	const struct ary_slots *slots; /* NULL: only `room` limits the connections */
 	unsigned count;
@@ -173,6 +174,11 @@ bool ary_acceptor_give(struct ary_acceptor *acceptor, int fd)
 	return false;
 }
 
+_Atomic uint64_t *ary_acceptor_given_backlog(struct ary_acceptor *acceptor)
+{
+	return &acceptor->given_backlog_ms;
+}
+
 enum ary_status ary_acceptor_accept(struct ary_acceptor *acceptor, unsigned loop,
 				    uint64_t *backlog_ms_out)
 {
@@ -230,7 +236,6 @@ static void stop_listening(struct ary_listener *listener)
 	if (listener->is_listening)
 		ary_poller_remove(listener->poller, fd_of(listener->acceptor));
 	listener->is_listening = false;
-	listener->backlog_ms = 0;
 }
 
 void ary_listener_close(struct ary_listener *listener)
@@ -270,7 +275,7 @@ int64_t ary_listener_wait_ms(const struct ary_listener *listener, uint64_t now_m
 						  : -1;
 }
 
-void ary_listener_wait(struct ary_listener *listener, int timeout_ms, uint64_t now_ms)
+static void wait_and_accept(struct ary_listener *listener, int timeout_ms, uint64_t now_ms)
 {
 	update_listening(listener, now_ms);
 	if (timeout_ms == 0 && (!listener->is_listening || listener->checked_ms == now_ms))
@@ -281,6 +286,15 @@ void ary_listener_wait(struct ary_listener *listener, int timeout_ms, uint64_t n
 	    ary_acceptor_accept(listener->acceptor, listener->loop, &listener->backlog_ms) ==
 		    ARY_BUSY)
 		pause_listening(listener, now_ms);
+}
+
+void ary_listener_wait(struct ary_listener *listener, int timeout_ms, uint64_t now_ms)
+{
+	wait_and_accept(listener, timeout_ms, now_ms);
+	if (!listener->is_listening)
+		listener->backlog_ms = listener->acceptor != NULL
+					       ? atomic_load(&listener->acceptor->given_backlog_ms)
+					       : 0;
 }
 
 int ary_listener_take(struct ary_listener *listener)

@@ -50,6 +50,10 @@ ARY_MUST_CHECK enum ary_status ary_acceptor_accept(struct ary_acceptor *acceptor
  * been accepted. False: there is no room, and FD stays the caller's. */
 ARY_MUST_CHECK bool ary_acceptor_give(struct ary_acceptor *acceptor, int fd);
 
+/* Returns where the caller of ary_acceptor_give stores the wait in its own listen backlog, in
+ * milliseconds. Returns borrowed. */
+_Atomic uint64_t *ary_acceptor_given_backlog(struct ary_acceptor *acceptor);
+
 /* Returns a connection that was accepted for the event loop with the number LOOP, or -1 if there is
  * none. The socket is non-blocking, and the caller owns it. */
 int ary_acceptor_take(struct ary_acceptor *acceptor, unsigned loop);

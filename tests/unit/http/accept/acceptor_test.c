@@ -104,6 +104,10 @@ TEST(a_listener_reports_a_backlog_until_it_is_empty)
 	ary_listener_wait(&listener, TIMEOUT_MS, 2);
 	assert_int_equal(listener.backlog_ms, 0);
 	ary_listener_close(&listener);
+	/* A loop that does not listen, as with TLS, goes by the backlog that it is told. */
+	*ary_acceptor_given_backlog(fixture->acceptor) = 7;
+	ary_listener_wait(&listener, 0, 3);
+	assert_int_equal(listener.backlog_ms, 7);
 	ary_listener_release(&listener);
 	ary_poller_release(&poller);
 }
