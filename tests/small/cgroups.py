@@ -5,7 +5,6 @@ import os
 import pathlib
 
 PERIOD_US = 100000
-QUOTA_US = PERIOD_US // 2
 
 
 def find_parent(controller):
@@ -29,12 +28,12 @@ def find_parent(controller):
 
 
 class Container:
-    """Half a CPU, LIMIT bytes of memory, and no swap. Raises OSError if the host refuses that.
+    """A CPU quota, LIMIT bytes of memory, and no swap. Raises OSError if the host refuses that.
     CLEANUP is an ExitStack, which removes the cgroups after their processes have ended."""
 
-    def __init__(self, cleanup, name, limit):
+    def __init__(self, cleanup, name, limit, cpus=0.5):
         self.cleanup, self.name, self.folders = cleanup, f"aryavarth-{os.getpid()}-{name}", set()
-        self.limit_cpu()
+        self.limit_cpu(int(cpus * PERIOD_US))
         self.memory, self.version = self.make_cgroup("memory")
         if self.version == 1:
             self.set("limit_in_bytes", limit)
@@ -56,13 +55,13 @@ class Container:
             self.folders.add(folder)
         return folder, version
 
-    def limit_cpu(self):
+    def limit_cpu(self, quota_us):
         folder, version = self.make_cgroup("cpu")
         if version == 1:
             (folder / "cpu.cfs_period_us").write_text(str(PERIOD_US))
-            (folder / "cpu.cfs_quota_us").write_text(str(QUOTA_US))
+            (folder / "cpu.cfs_quota_us").write_text(str(quota_us))
         else:
-            (folder / "cpu.max").write_text(f"{QUOTA_US} {PERIOD_US}")
+            (folder / "cpu.max").write_text(f"{quota_us} {PERIOD_US}")
 
     def set(self, name, value):
         (self.memory / f"memory.{name}").write_text(str(value))
