@@ -216,6 +216,8 @@ static void turn(struct ary_loop *loop, int wait_ms)
 	ary_consistency_begin_batch();
 	ARY_CHECK(MHD_run(loop->daemon) == MHD_YES);
 	ary_consistency_end_batch(exchanges->api);
+	if (exchanges->queue.first_ns != 0)
+		ary_shed_end_iteration(exchanges->api, &exchanges->queue);
 	ary_deadlines_drop_gone(&exchanges->deadlines, exchanges->now_ms);
 	ary_loop_slots_age(&exchanges->slots, exchanges->now_ms);
 	if (exchanges->has_changed)

@@ -14,6 +14,9 @@
 enum {
 	/* About what a request costs that gets a 503. Shedding cheaper reads would gain nothing. */
 	REFUSAL_NS = 100 * 1000,
+	/* A read leaves a debt of one read for each DEBT_NS that it takes. */
+	DEBT_NS = 1000 * 1000,
+	DEBT_MAX = 8,
 	WARNING_INTERVAL_MS = 60 * 1000,
 };
 
@@ -89,11 +92,28 @@ enum ary_step ary_shed_check(struct ary_api *api, struct ary_call *call)
 	enum ary_codel_verdict verdict =
 		ary_codel_judge(&queue->codel, now_ns / 1000000, waited_ms);
 
-	if (verdict == ARY_CODEL_DROP && worked_ns < queue->reads * REFUSAL_NS)
+	if (queue->debt > 0)
+		queue->debt--;
+	else if (verdict == ARY_CODEL_DROP && worked_ns < queue->reads * REFUSAL_NS)
 		verdict = ARY_CODEL_DROP_ABANDONED;
-	if (!is_shed(&queue->codel, verdict, call, waited_ms))
-		return ARY_STEP_GO_ON;
-	return refuse(api, call, "CPU");
+	if (is_shed(&queue->codel, verdict, call, waited_ms))
+		return refuse(api, call, "CPU");
+	queue->has_served = true;
+	return ARY_STEP_GO_ON;
+}
+
+/* The TLS thread hands its backlog over one by one. Each read is then the first of its iteration,
+ * and would pass for cheap. So an expensive read leaves a debt to the next iterations. */
+void ary_shed_end_iteration(struct ary_api *api, struct ary_shed_queue *queue)
+{
+	if (queue->has_served && queue->backlog_ms > 0) {
+		uint64_t worked_ns = ary_monotonic_ns(api->options.env) - queue->first_ns;
+		uint64_t debt = ary_min_u64(worked_ns / DEBT_NS, DEBT_MAX);
+
+		queue->debt = debt - ary_min_u64(debt, queue->reads);
+	}
+	queue->has_served = false;
+	queue->first_ns = 0;
 }
 
 enum ary_step ary_shed_check_cold(struct ary_api *api, struct ary_call *call)

@@ -29,6 +29,8 @@ struct ary_shed_queue {
 	uint64_t backlog_ms;
 	uint64_t reads;	   /* in this iteration */
 	uint64_t first_ns; /* when the first timed read began; 0: none has */
+	uint64_t debt;	 /* so many reads may be shed although they are first in their iteration */
+	bool has_served; /* a timed read of this iteration was not shed */
 };
 
 /* Begins an iteration of QUEUE's event loop. BACKLOG_MS is the wait in the listen backlog. */
@@ -36,8 +38,10 @@ static inline void ary_shed_begin_iteration(struct ary_shed_queue *queue, uint64
 {
 	queue->backlog_ms = backlog_ms;
 	queue->reads = 0;
-	queue->first_ns = 0;
 }
+
+/* Ends an iteration. Only needed if `first_ns` of QUEUE is not 0. */
+void ary_shed_end_iteration(struct ary_api *api, struct ary_shed_queue *queue);
 
 /* Whether CALL may be shed. The functions below are only for such calls. */
 static inline bool ary_shed_applies(const struct ary_call *call)

@@ -38,6 +38,7 @@ static int iterate(struct api_fixture *fixture, uint64_t backlog_ms, uint64_t co
 		api_request_release(&request);
 		fault_env_pass_time(fixture->faults, cost_us * 1000);
 	}
+	ary_shed_end_iteration(fixture->api, &queue);
 	return served;
 }
 
@@ -47,6 +48,10 @@ TEST(a_standing_backlog_sheds_expensive_reads)
 		assert_int_equal(iterate(*state, 1000, 50000), READS);
 	for (int i = 0; i < 10; i++)
 		(void)iterate(*state, 1000, 50000);
+	/* An expensive iteration leaves a debt, which the next one pays. */
+	if (iterate(*state, 1000, 50000) == 0)
+		assert_int_equal(iterate(*state, 1000, 50000), 1);
+	assert_int_equal(iterate(*state, 1000, 50000), 0);
 	assert_int_equal(iterate(*state, 1000, 1000), 1);
 	assert_int_equal(iterate(*state, 1000, 50), READS);
 	assert_int_equal(iterate(*state, 0, 1000), READS);
@@ -67,6 +72,7 @@ static enum ary_step wait_for_slices(struct api_fixture *fixture, int client_fd,
 	for (int i = 0; i < waits; i++) {
 		ary_shed_begin_iteration(&queue, 0);
 		step = ary_shed_check_slice(fixture->api, &request.call, &slices);
+		ary_shed_end_iteration(fixture->api, &queue);
 	}
 	api_request_release(&request);
 	return step;
