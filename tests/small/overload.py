@@ -2,7 +2,7 @@
 """Measures the goodput of an overloaded server; see the script `overload`.
 
 A closed loop finds the capacity, and an open loop then sends three times as much. The server has a
-tenth of a CPU, so that this client is fast enough. The lists are compressed, so that they cost much
+fifth of a CPU, so that this client is fast enough. The lists are compressed, so that they cost much
 more than a TLS handshake, which no 503 can save."""
 import asyncio
 import collections
@@ -103,11 +103,11 @@ async def measure(node, keeps_alive, seconds):
 def run_case(program, scheme, connections, seconds):
     with contextlib.ExitStack() as cleanup, Site(program, has_tokens=False) as site:
         node = Throttled(site, f"{scheme}-{connections}")
-        node.container = Container(cleanup, node.name, 1 << 30, cpus=0.1)
+        node.container = Container(cleanup, node.name, 1 << 30, cpus=0.2)
         if scheme == "https":
             Certificate(site).secure(node)
         node.serve().ask("PUT", "/keys/counter", "0").expect(201)
-        changes = ({"cmd": "Set", "key": f"items/{i}", "value": secrets.token_hex(200)}
+        changes = ({"cmd": "Set", "key": f"items/{i}", "value": secrets.token_hex(300)}
                    for i in range(1000))
         node.ask("POST", "/changes", json_lines(changes)).expect(200)
         return asyncio.run(measure(node, connections == "keep-alive", seconds))

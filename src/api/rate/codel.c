@@ -40,6 +40,8 @@ static enum ary_codel_verdict judge_delayed(struct ary_codel *codel, uint64_t no
 	bool are_leaving = codel->abandoned_ms > 0 &&
 			   now_ms - codel->abandoned_ms <= ARY_CODEL_TARGET_MS;
 
+	if (codel->abandoned_ms != codel->dequeued_ms)
+		codel->cost_ms = ary_min_u64(step_ms, STEP_MS_MAX);
 	codel->dequeued_ms = now_ms;
 	/* If the item has waited through the last pause too, the queue is slow, and not paused. */
 	if (step_ms >= PAUSE_MS && waited_ms <= now_ms - codel->resumed_ms)
@@ -66,4 +68,6 @@ enum ary_codel_verdict ary_codel_judge(struct ary_codel *codel, uint64_t now_ms,
 void ary_codel_note_abandoned(struct ary_codel *codel)
 {
 	codel->abandoned_ms = codel->dequeued_ms;
+	if (level_ms(codel, codel->dequeued_ms) < DROP_LEVEL_MS)
+		codel->drained_ms += ary_max_u64(codel->cost_ms, 1) * DRAIN_DIVISOR;
 }

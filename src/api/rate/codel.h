@@ -32,14 +32,16 @@ struct ary_codel {
 	uint64_t drained_ms;  /* when the bucket will be empty */
 	uint64_t drops_until_ms;
 	uint64_t abandoned_ms; /* when an abandoned item was last dropped; 0: never */
+	uint64_t cost_ms;      /* about how long it takes to serve an item */
 };
 
 /* Judges the item that leaves the queue at NOW_MS, after WAITED_MS. */
 enum ary_codel_verdict ary_codel_judge(struct ary_codel *codel, uint64_t now_ms,
 				       uint64_t waited_ms);
 
-/* Reports that the last item was dropped for DROP_ABANDONED. While that happens, every wait above
- * the target is late. Otherwise the wait would stay just at the timeout of impatient clients. */
+/* Reports that the last item was dropped for DROP_ABANDONED. The item fills the bucket as if it
+ * had been served, and for a while every wait above the target is late. Otherwise the wait would
+ * stay just at the clients' timeout, and few of them would be served in time. */
 void ary_codel_note_abandoned(struct ary_codel *codel);
 
 #endif

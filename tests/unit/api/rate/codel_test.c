@@ -65,6 +65,17 @@ TEST(a_burst_drops_abandoned_items_first)
 	assert_int_equal(run(1, ARY_CODEL_TARGET_MS + 1, false), ARY_CODEL_DROP);
 }
 
+TEST(abandoned_items_count_as_work)
+{
+	int dropped = 0;
+
+	(void)run(1500, 0, true);
+	now_ms += 99;
+	for (; dropped < 100 && ary_codel_judge(&codel, now_ms, 1600) != ARY_CODEL_DROP; dropped++)
+		ary_codel_note_abandoned(&codel);
+	assert_int_equal(dropped, 9);
+}
+
 TEST(bursts_do_not_add_up)
 {
 	for (int i = 0; i < 20; i++, now_ms += 5000)
