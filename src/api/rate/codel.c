@@ -13,7 +13,7 @@ enum {
 	/* Levels of the bucket. */
 	ABANDONED_LEVEL_MS = 500,
 	DROP_LEVEL_MS = 1500,
-	FULL_LEVEL_MS = 3000,
+	FULL_LEVEL_MS = 4500,
 };
 
 static uint64_t level_ms(const struct ary_codel *codel, uint64_t now_ms)

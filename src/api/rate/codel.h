@@ -17,7 +17,7 @@
 
 #include <stdint.h>
 
-enum { ARY_CODEL_TARGET_MS = 250, ARY_CODEL_LATE_MS = 1000, ARY_CODEL_DROPPING_MS = 3000 };
+enum { ARY_CODEL_TARGET_MS = 250, ARY_CODEL_LATE_MS = 1000, ARY_CODEL_DROPPING_MS = 8000 };
 
 enum ary_codel_verdict {
 	ARY_CODEL_SERVE,
