@@ -286,18 +286,22 @@ class Case:
         """The limit counts the records, so the values shrink until they fit."""
         for overhead in range(60, 300, 20):
             value = "v" * (BATCH_BYTES_MAX // BATCH_CHANGES_MAX - overhead)
-            reply = self.ask("POST", "/changes", compact_json(
-                [{"cmd": "Set", "key": key, "value": value} for key in BATCH_KEYS]))
+            body = compact_json([{"cmd": "Set", "key": key, "value": value} for key in BATCH_KEYS])
+            reply = self.ask("POST", "/changes", body, self.nodes[0])
             if reply.outcome() != "413 batch-too-large":
                 break
         expect_equal(len(reply.expect(200).json()["seqs"]), BATCH_CHANGES_MAX)
+        # A leader needs other buffers for a request that a follower has forwarded.
+        for node in self.nodes[1:]:
+            self.ask("POST", "/changes", body, node).expect(200)
         self.expect_value(BATCH_KEYS[-1], value.encode())
 
     def largest_patch(self):
         names = [f"{i:05x}" for i in range((PATCH_BYTES_MAX - 1) // len('"00000":1,'))]
         document, patch = (compact_json(dict.fromkeys(names, value)) for value in (1, 2))
         self.ask("PUT", "/keys/largest", document).expect(201, 204)
-        self.ask("PATCH", "/keys/largest", patch).expect(200)
+        for node in self.nodes:
+            self.ask("PATCH", "/keys/largest", patch, node).expect(200)
         self.expect_value("largest", patch)
 
     def make_room(self):
