@@ -15,7 +15,7 @@ services:
       ARYAVARTH_HOST_NAMES: aryavarth
     volumes:
       - data:/data
-    # 256 MiB hold about 2.8 million keys of 32 bytes. Further keys get 507.
+    # 256 MiB hold about 2.7 million keys of 30 bytes. Further keys get 507.
     # Before you limit an existing store, see docs/OPERATIONS.md, "Memory".
     # mem_limit: 256m
     # memswap_limit: 256m

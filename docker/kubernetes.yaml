@@ -124,7 +124,7 @@ spec:
             requests:
               cpu: 100m
               memory: 256Mi
-            # 256 MiB hold about 2.8 million keys of 32 bytes. Further keys get 507.
+            # 256 MiB hold about 2.7 million keys of 30 bytes. Further keys get 507.
             # Before you limit an existing store, see docs/OPERATIONS.md, "Memory".
             # limits: {memory: 256Mi}
           securityContext:
