@@ -23,8 +23,8 @@ groups:
             GET /readyz has the reason: a full disk, a failed write or fsync, or a long start.
       - alert: AryavarthMemoryFillsUp
         expr: >-
-          aryavarth_memory_keys_bytes / (aryavarth_memory_keys_bytes_max > 0) >= 0.8
-          unless aryavarth_cache_bytes > 0
+          (aryavarth_memory_keys_bytes unless aryavarth_cache_bytes > 0)
+          / (aryavarth_memory_keys_bytes_max > 0) >= 0.8
         for: 5m
         labels:
           severity: warning
