@@ -119,8 +119,16 @@ static void add_growth(struct ary_store *store, const struct ary_write *write, s
 		sum->keys++;
 }
 
+/* Whether WRITE brings a key back: as a line of a restore, or of an undo plan, which has a
+ * precondition. */
+static bool is_recovery(const struct ary_store *store, const struct ary_write *write)
+{
+	return write->may_restore &&
+	       (write->if_none_match.kind == ARY_MATCH_ANY || atomic_load(&store->is_restoring));
+}
+
 /* Returns how far FIRST may go beyond `bytes_max`. Half of the margin is for TTLs and renames, and
- * for a restore, whose index may be less dense than the original. Locks also have the other
+ * for a recovery, whose index may be less dense than the original. Locks also have the other
  * half. */
 static uint64_t margin_of(const struct ary_store *store, const struct ary_write *first,
 			  const struct growth *growth)
@@ -128,7 +136,7 @@ static uint64_t margin_of(const struct ary_store *store, const struct ary_write 
 	uint64_t bytes = store->key_memory.margin_bytes;
 
 	if (growth->keys > 0)
-		return first->may_restore && atomic_load(&store->is_restoring) ? bytes / 2 : 0;
+		return is_recovery(store, first) ? bytes / 2 : 0;
 	return growth->has_lock ? bytes : bytes / 2;
 }
 

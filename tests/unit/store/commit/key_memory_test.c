@@ -96,6 +96,15 @@ TEST(ttls_end_at_half_of_the_margin_and_locks_at_all_of_it)
 	ary_buf_release(&meta);
 }
 
+TEST(undo_plan_may_use_half_of_the_margin)
+{
+	int count = open_full();
+
+	assert_int_equal(fill(count, (struct ary_write){.may_restore = true}), count);
+	fill(count, (struct ary_write){.may_restore = true, .if_none_match.kind = ARY_MATCH_ANY});
+	expect_bytes(KEYS_BYTES + MARGIN / 2);
+}
+
 TEST(transaction_may_rename_a_key_but_not_add_one)
 {
 	char old[KEY_BYTES + 1];
