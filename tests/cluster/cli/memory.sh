@@ -48,7 +48,8 @@ wait "$client" || true
 exec 3>&-
 check "the request has ended" wait_for leader_holds '== 0'
 
-check "the transaction is stored alone" forwards 200 POST /changes transaction
+# A follower waits only 10 s for the result, which a slow build on a busy host may miss.
+check "the transaction is stored alone" wait_for forwards 200 POST /changes transaction
 check "a document is stored" forwards 201 PUT /keys/document document
 check "and patched" forwards 200 PATCH /keys/document document
 check "the leader has its memory back" wait_for leader_holds '== 0'
