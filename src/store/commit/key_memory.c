@@ -38,15 +38,16 @@ void ary_key_memory_init(struct ary_store *store)
 /* Logs each shortage once. It ends well below where it began, so that turnover logs nothing. */
 static void report_change(struct ary_key_memory *memory, uint64_t bytes)
 {
-	if (!memory->is_exceeded && bytes > memory->bytes_max + 2 * memory->margin_bytes) {
-		memory->is_exceeded = true;
+	if (memory->excess_bytes == 0 && bytes > memory->bytes_max + 2 * memory->margin_bytes) {
+		memory->excess_bytes = bytes - memory->bytes_max;
 		ary_diag(ARY_DIAG_WARN, "memory_exceeded", SIZES " hint=\"%s\"", bytes,
 			 memory->bytes_max,
 			 "this node may be killed for lack of memory; give it as much as its "
 			 "leader has, or as the store had before, or delete keys");
-	} else if ((memory->is_full || memory->is_exceeded) &&
+	} else if ((memory->is_full || memory->excess_bytes > 0) &&
 		   bytes < memory->bytes_max - memory->margin_bytes) {
-		memory->is_full = memory->is_exceeded = false;
+		memory->is_full = false;
+		memory->excess_bytes = 0;
 		ary_diag(ARY_DIAG_INFO, "memory_has_room", SIZES, bytes, memory->bytes_max);
 	}
 }
@@ -128,16 +129,16 @@ static bool is_recovery(const struct ary_store *store, const struct ary_write *w
 }
 
 /* Returns how far FIRST may go beyond `bytes_max`. Half of the margin is for TTLs and renames, and
- * for a recovery, whose index may be less dense than the original. Locks also have the other
- * half. */
+ * locks also have the other half. A store that was too large from the start has its margin on top.
+ * A recovery must bring all of the margin back, into an index that may be less dense. */
 static uint64_t margin_of(const struct ary_store *store, const struct ary_write *first,
 			  const struct growth *growth)
 {
 	uint64_t bytes = store->key_memory.margin_bytes;
 
 	if (growth->keys > 0)
-		return is_recovery(store, first) ? bytes / 2 : 0;
-	return growth->has_lock ? bytes : bytes / 2;
+		return is_recovery(store, first) ? bytes + bytes / 2 : 0;
+	return store->key_memory.excess_bytes + (growth->has_lock ? bytes : bytes / 2);
 }
 
 /* There is only one placement map and one restore flag, so they always fit. */

@@ -214,7 +214,7 @@ struct ary_key_memory {
 	/* Only for the commit thread. */
 	uint64_t capped_bytes; /* the size for which the caps of the buffers were last set */
 	bool is_full;	       /* a refusal has been logged */
-	bool is_exceeded;      /* an excess has been logged */
+	uint64_t excess_bytes; /* beyond `bytes_max`, when that was logged; 0: it was not */
 };
 
 struct ary_store {

@@ -96,13 +96,13 @@ TEST(ttls_end_at_half_of_the_margin_and_locks_at_all_of_it)
 	ary_buf_release(&meta);
 }
 
-TEST(undo_plan_may_use_half_of_the_margin)
+TEST(undo_plan_may_exceed_the_margin_by_half)
 {
 	int count = open_full();
 
 	assert_int_equal(fill(count, (struct ary_write){.may_restore = true}), count);
 	fill(count, (struct ary_write){.may_restore = true, .if_none_match.kind = ARY_MATCH_ANY});
-	expect_bytes(KEYS_BYTES + MARGIN / 2);
+	expect_bytes(KEYS_BYTES + MARGIN * 3 / 2);
 }
 
 TEST(transaction_may_rename_a_key_but_not_add_one)
@@ -122,7 +122,7 @@ TEST(transaction_may_rename_a_key_but_not_add_one)
 	assert_int_equal(ary_store_write(test.store, &first), ARY_OK);
 }
 
-TEST(store_beyond_its_limit_opens_whole)
+TEST(store_beyond_its_limit_opens_whole_and_has_a_margin)
 {
 	int count = open_full();
 
@@ -131,6 +131,7 @@ TEST(store_beyond_its_limit_opens_whole)
 	store_test_open(&test);
 	assert_int_equal(store_test_stats(&test).keys, count);
 	assert_int_equal(fill(0, (struct ary_write){.op = ARY_WRITE_SET}), count);
+	assert_in_range(fill(0, (struct ary_write){.ttl_ms = HOUR_MS}), 1, count - 1);
 	store_test_remove(&test, name(0));
 }
 
