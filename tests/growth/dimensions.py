@@ -4,6 +4,7 @@
 A dimension is a function that builds a store of a given size, and counts the cost of some jobs. It
 runs with two sizes. Each job is one test."""
 import contextlib
+import itertools
 import json
 import pathlib
 import select
@@ -312,6 +313,9 @@ def watchers(site, size):
 def long_polls(site, size):
     """Each user waits for a common key, for an own key, and for a change below an own prefix."""
     def poll(target):
+        # All at once would overload a server under valgrind, which would then shed some.
+        if next(polls) % 20 == 0:
+            node.send("GET", "/readyz").receive().expect(200)
         return stack.enter_context(
             begin(node, "GET", target, [("Prefer", f"wait={LONG_POLL_SECONDS}")]))
 
@@ -329,7 +333,7 @@ def long_polls(site, size):
 
     node = Counted(site, *OPTIONS, "--connections-max", str(4 * size + REQUESTS))
     node.count_start()
-    begun = time.monotonic()
+    begun, polls = time.monotonic(), itertools.count()
     with contextlib.ExitStack() as stack:
         # Not counted, because the speed of the host decides how many share a turn of the loop.
         common = [poll("/keys/common") for _ in range(size)]
