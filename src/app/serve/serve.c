@@ -56,7 +56,7 @@ struct serve {
 	uint64_t deadline_ms; /* when --wait-lock runs out */
 	struct ary_api *api;
 	struct ary_server *server;
-	struct ary_probe_port *probe_port;  /* NULL without --probe-listen */
+	struct ary_probe_port **probe_port; /* outlives a restart; points to NULL while closed */
 	struct ary_token_file token_file;   /* all zero without --tokens */
 	struct ary_certificate certificate; /* the TLS files */
 	struct ary_thread opener;
@@ -119,7 +119,7 @@ static enum ary_status start_when_free(struct serve *serve, bool is_for_probes,
 
 	do
 		status = is_for_probes ? ary_probe_port_start(options, serve->api, &bound,
-							      &serve->probe_port, err)
+							      serve->probe_port, err)
 				       : ary_server_start(options, serve->api, &bound,
 							  &serve->server, err);
 	while (status != ARY_OK && err->os_errno == EADDRINUSE &&
@@ -168,6 +168,8 @@ static enum ary_status start_server(struct serve *serve, const struct ary_fd_lim
 
 	if (status != ARY_OK || *config->probe_listen.host == '\0')
 		return status;
+	if (*serve->probe_port != NULL)
+		return ary_probe_port_attach(*serve->probe_port, serve->api, err);
 	options.listen = config->probe_listen;
 	return start_when_free(serve, true, &options, err);
 }
@@ -321,6 +323,19 @@ static enum ary_exit log_stopped(const struct serve *serve, bool closed)
 	return ARY_EXIT_OK;
 }
 
+/* Closes the probe port, unless a restart follows: /livez must pass during a restart. */
+static void release_probe_port(struct serve *serve)
+{
+	struct ary_error err;
+
+	if (*serve->probe_port == NULL || !atomic_load(&serve->must_restart)) {
+		ary_probe_port_stop(*serve->probe_port);
+		*serve->probe_port = NULL;
+	} else if (ary_probe_port_detach(*serve->probe_port, &err) != ARY_OK) {
+		ary_diag_failure(ARY_DIAG_WARN, "waiting", &err);
+	}
+}
+
 /* Stops the server; clients get TIMEOUT_MS to finish. No request may still wait for a write. */
 static void stop_server(struct serve *serve, uint64_t timeout_ms)
 {
@@ -330,8 +345,7 @@ static void stop_server(struct serve *serve, uint64_t timeout_ms)
 		ary_diag(ARY_DIAG_WARN, "requests_cut", "timeout_ms=%" PRIu64, timeout_ms);
 	ary_server_stop(serve->server);
 	serve->server = NULL;
-	ary_probe_port_stop(serve->probe_port);
-	serve->probe_port = NULL;
+	release_probe_port(serve);
 }
 
 /* Stops the server after a signal that came while the store was being opened. Closes the store if
@@ -498,7 +512,6 @@ static enum ary_exit run_server(struct serve *serve)
 	else
 		code = fail(is_connected ? "listen_failed" : "cluster_failed", &err);
 	ary_server_stop(serve->server);
-	ary_probe_port_stop(serve->probe_port);
 	ary_cluster_stop(serve->cluster);
 	serve->cluster = NULL;
 	ary_token_file_close(&serve->token_file);
@@ -535,10 +548,12 @@ static enum ary_status open_files(struct serve *serve, struct ary_error *err)
 
 /* Serves until a signal or a restart request (`must_restart`). On entry, *AGAIN says that this call
  * is a restart. On return, it says that a restart must follow. */
-static enum ary_exit serve_once(const struct ary_config *config, bool *again)
+static enum ary_exit serve_once(const struct ary_config *config, struct ary_probe_port **probe_port,
+				bool *again)
 {
 	struct serve serve = {
 		.config = config,
+		.probe_port = probe_port,
 		.was_open = *again,
 		.deadline_ms = ary_command_now_ms() + config->wait_lock_seconds * 1000,
 	};
@@ -564,6 +579,7 @@ static enum ary_exit serve_once(const struct ary_config *config, bool *again)
 enum ary_exit ary_cmd_serve(const struct ary_config *config)
 {
 	struct ary_config own = *config;
+	struct ary_probe_port *probe_port = NULL;
 	struct ary_error err;
 	bool again = false;
 
@@ -572,8 +588,9 @@ enum ary_exit ary_cmd_serve(const struct ary_config *config)
 	if (ary_exposure_check(&own, &err) != ARY_OK ||
 	    ary_cache_options_apply(&own, &err) != ARY_OK)
 		return ary_complain(ARY_EXIT_USAGE, "%s", err.text);
-	enum ary_exit code = serve_once(&own, &again);
+	enum ary_exit code = serve_once(&own, &probe_port, &again);
 	while (again)
-		code = serve_once(&own, &again);
+		code = serve_once(&own, &probe_port, &again);
+	ary_probe_port_stop(probe_port);
 	return code;
 }

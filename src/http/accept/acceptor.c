@@ -93,6 +93,11 @@ bool ary_acceptor_has_room(const struct ary_acceptor *acceptor)
 	return ary_budget_fits(&acceptor->room, 1);
 }
 
+bool ary_acceptor_is_empty(const struct ary_acceptor *acceptor)
+{
+	return ary_budget_used(&acceptor->room) == 0;
+}
+
 static bool has_memory(const struct ary_acceptor *acceptor)
 {
 	return acceptor->slots == NULL ||

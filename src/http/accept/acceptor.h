@@ -40,6 +40,9 @@ void ary_acceptor_set_wake(struct ary_acceptor *acceptor, unsigned loop, struct 
 /* Whether there is room for one more connection. */
 bool ary_acceptor_has_room(const struct ary_acceptor *acceptor);
 
+/* Whether all accepted connections have ended. */
+bool ary_acceptor_is_empty(const struct ary_acceptor *acceptor);
+
 /* Accepts some connections from the backlog, on LOOP's thread. BUSY if descriptors or memory have
  * run out. If it accepts as many as one call may, it sets the optional *BACKLOG_MS_OUT as by
  * ary_net_backlog_ms. */

@@ -125,16 +125,19 @@ know_roles
 failing=$follower
 stop TERM "$failing"
 echo 'anyone admin -' >"$work/tokens"
-start_node "$failing" --tokens "$work/tokens"
+start_node "$failing" --tokens "$work/tokens" --probe-listen "$host:7270"
 check "the others take a write" wait_for put "$leader" two 6
 check "it serves with tokens" wait_for has_value "$failing" two 6
 echo 'half of a li' >"$work/tokens"
 inject "$failing" -e trace=fdatasync -e inject=fdatasync:error=ENOSPC
 put "$leader" two 7 || :
 check "it waits for the right file" wait_for grep -q 'event=waiting.*--tokens' "$work/log$failing"
+check "it is alive meanwhile" ask 200 "http://$host:7270/livez"
+check "but not ready" ask 503 "http://$host:7270/readyz"
 end_injection
 echo 'anyone admin -' >"$work/tokens"
 check "it goes on with that" wait_for has_value "$failing" two 7
+check "its probe port says so" wait_for ask 200 "http://$host:7270/readyz"
 
 # There is no space for a vote, and without it no machine can lead.
 know_roles
