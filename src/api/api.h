@@ -160,6 +160,14 @@ enum ary_step ary_api_begin(struct ary_api *api, struct ary_call *call);
  * launch, possibly before this returns. */
 void ary_api_launch(struct ary_api *api, struct ary_call *call);
 
+/* Whether the connection of CALL may end during the wait that the next launch begins, although that
+ * wait is not brief. CALL is then aborted: it is released after `wake`, without its further steps.
+ * Not for a wait of the admission. */
+bool ary_api_may_abort(const struct ary_call *call);
+
+/* Whether the store is open, and its disk hangs. */
+bool ary_api_is_disk_hung(struct ary_api *api);
+
 /* Continues the parked CALL after `wake`. For a chunk of the body, use ary_api_finish_chunk
  * instead. Returns:
  * - RESPOND: call->response is complete.

@@ -13,9 +13,11 @@
 #include "api/auth/tokens.h"
 #include "api/auth/user_cache.h"
 #include "api/changes/feed.h"
+#include "api/history/undo.h"
 #include "api/keys/cold_read.h"
 #include "api/keys/consistency.h"
 #include "api/keys/form.h"
+#include "api/list/walk.h"
 #include "api/message/context.h"
 #include "api/message/problem.h"
 #include "api/message/response.h"
@@ -24,6 +26,7 @@
 #include "api/proxy/await_data.h"
 #include "api/proxy/failover.h"
 #include "api/proxy/identity.h"
+#include "api/proxy/proxy.h"
 #include "api/rate/rate.h"
 #include "api/rate/shed.h"
 #include "api/rate/subjects.h"
@@ -316,6 +319,16 @@ void ary_api_launch(struct ary_api *api, struct ary_call *call)
 		ary_cold_read_launch(api, call);
 	else
 		call->action->launch(api, call);
+}
+
+/* A cold read uses the request's headers, and a pause or a proxied request polls its socket. */
+bool ary_api_may_abort(const struct ary_call *call)
+{
+	if (call->usage.is_paused || ary_cold_read_is_deferred(call) || ary_proxy_is_active(call) ||
+	    ary_walk_is_proxied(call))
+		return false;
+	return (call->method != ARY_GET && call->method != ARY_HEAD) ||
+	       call->action->begin == ary_undo_begin;
 }
 
 enum ary_step ary_api_finish(struct ary_api *api, struct ary_call *call)

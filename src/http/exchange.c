@@ -232,12 +232,16 @@ static enum MHD_Result park(struct exchange *exchange, enum state state)
 {
 	struct ary_call *call = &exchange->request->call;
 
-	exchange->waiter.may_orphan = state == STATE_PARKED && call->is_brief;
+	if (state == STATE_PARKED && call->is_brief)
+		exchange->waiter.kind = ARY_WAIT_BRIEF;
+	else if (state != STATE_ADMIT && ary_api_may_abort(call))
+		exchange->waiter.kind = state == STATE_PARKED ? ARY_WAIT_STEP : ARY_WAIT_CHUNK;
 	exchange->state = state;
 	ary_deadline_clear(&exchange->shared->deadlines, &exchange->deadline);
 	call->wake = wake;
 	ary_waiters_add(&exchange->shared->waiters, &exchange->waiter, exchange->connection,
-			exchange->waiter.may_orphan && exchange->shared->library.is_tested);
+			exchange->waiter.kind == ARY_WAIT_BRIEF &&
+				exchange->shared->library.is_tested);
 	ary_api_launch(exchange->shared->api, call);
 	return MHD_YES;
 }
@@ -254,13 +258,8 @@ static enum MHD_Result hijack(struct exchange *exchange)
 		.is_chunked = exchange->request->accepts_chunked,
 	};
 
-	/* The status is 200 unless memory ran out while the response head was built. */
-	if (exchange->request->call.response.status != 200 ||
-	    !ary_hijack(&args, &exchange->request->call)) {
-		ary_budget_give(ary_api_watchers(shared->api), 1);
-		ary_api_refuse_watcher(shared->api, &exchange->request->call);
+	if (!ary_hijack(&args, &exchange->request->call))
 		return reply(exchange);
-	}
 	ary_finalize_count(shared, exchange->request);
 	ary_deadline_clear(&shared->deadlines, &exchange->deadline);
 	ary_waiters_note_work(&shared->waiters);
@@ -407,7 +406,7 @@ static enum MHD_Result handle_head(struct exchange *exchange, const char *method
 	call->http_context = exchange;
 	call->spares = &request->spares;
 	call->queue = &exchange->shared->queue;
-	call->client_fd = exchange->deadline.fd;
+	atomic_init(&call->client_fd, exchange->deadline.fd);
 	call->find_cached = find_cached;
 	call->await_key = exchange->shared->watchers != NULL ? await_key : NULL;
 	request->has_call = true;
@@ -587,8 +586,10 @@ void ary_exchange_on_completed(void *context, struct MHD_Connection *connection,
 	if (exchange == NULL)
 		return;
 	ary_waiters_note_work(&exchange->shared->waiters);
-	if (ary_waiters_abandon(&exchange->shared->waiters, &exchange->waiter))
+	if (ary_waiters_abandon(&exchange->shared->waiters, &exchange->waiter)) {
+		exchange->request->call.client_fd = -1;
 		return;
+	}
 	if (exchange->state == STATE_BODY && exchange->deadline.keeps_output)
 		exchange->request->abort_status =
 			ary_body_abort(&exchange->request->body, exchange->deadline.fd);

@@ -39,13 +39,17 @@ static struct ary_subscription *prepare(const struct ary_hijack *args, const str
 bool ary_hijack(const struct ary_hijack *args, struct ary_call *call)
 {
 	struct ary_exchanges *shared = args->shared;
-	struct ary_subscription *subscription = prepare(args, call);
+	/* The status is 200 unless memory ran out while the response head was built. */
+	struct ary_subscription *subscription = call->response.status == 200 ? prepare(args, call)
+									     : NULL;
 	struct resumer *resumer = ary_try_alloc(sizeof(*resumer));
 	int fd = subscription != NULL && resumer != NULL ? ary_net_duplicate(args->fd) : -1;
 
 	if (fd < 0) {
 		ary_subscription_destroy(subscription);
 		free(resumer);
+		ary_budget_give(ary_api_watchers(shared->api), 1);
+		ary_api_refuse_watcher(shared->api, call);
 		return false;
 	}
 	*resumer = (struct resumer){&shared->waiters, args->waiter};

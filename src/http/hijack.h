@@ -32,8 +32,8 @@ struct ary_hijack {
 
 /* Hijacks the connection in ARGS, and subscribes it to the changes that CALL asks for. CALL's
  * response gives the head of the reply. Takes CALL's `usage`. Afterwards libmicrohttpd calls the
- * request's callback once more, which must end the connection. False: out of memory or descriptors,
- * and nothing has changed. */
+ * request's callback once more, which must end the connection. False: out of memory or descriptors.
+ * CALL has then given back its watcher slot, and has a 503 as its response. */
 ARY_MUST_CHECK bool ary_hijack(const struct ary_hijack *args, struct ary_call *call);
 
 #endif

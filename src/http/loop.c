@@ -212,7 +212,7 @@ static void turn(struct ary_loop *loop, int wait_ms)
 	if (exchanges->now_ms >= exchanges->waiters.check_due_ms)
 		ary_waiters_drop_gone(&exchanges->waiters,
 				      ary_slots_are_half_used(exchanges->slots.all),
-				      exchanges->now_ms);
+				      ary_api_is_disk_hung(exchanges->api), exchanges->now_ms);
 	ary_consistency_begin_batch();
 	ARY_CHECK(MHD_run(loop->daemon) == MHD_YES);
 	ary_consistency_end_batch(exchanges->api);

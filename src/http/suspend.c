@@ -19,6 +19,9 @@ enum { HELD_POLL_MS = 1 };
 /* The time between two checks for clients that have left. */
 enum { CHECK_MS = 250 };
 
+/* A wait is overdue from this check on. Steps get longer, so that a slow commit aborts nothing. */
+enum { BRIEF_CHECKS = 2, STEP_CHECKS = 8 };
+
 void ary_waiters_init(struct ary_waiters *waiters, struct ary_wake *wake,
 		      void (*on_orphan)(struct ary_waiter *waiter))
 {
@@ -47,15 +50,15 @@ static void suspend(struct ary_waiters *waiters, struct ary_waiter *waiter)
 	(void)MHD_set_connection_option(waiter->connection, MHD_CONNECTION_OPTION_TIMEOUT,
 					WEEK_SECONDS);
 	MHD_suspend_connection(waiter->connection);
-	waiter->was_at_eof = false;
-	if (waiter->may_orphan)
+	waiter->checks = 0;
+	if (waiter->kind != ARY_WAIT_PINNED)
 		LIST_INSERT_HEAD(&waiters->overdue, waiter, overdue_link);
 }
 
 static void end_suspension(struct ary_waiter *waiter, enum ary_waiter_state state)
 {
 	waiter->state = state;
-	if (waiter->may_orphan)
+	if (waiter->kind != ARY_WAIT_PINNED)
 		LIST_REMOVE(waiter, overdue_link);
 }
 
@@ -78,7 +81,7 @@ static void set_free(struct ary_waiters *waiters, struct ary_waiter *waiter)
 {
 	waiter->state = ARY_WAITER_FREE;
 	waiter->has_timeout = false;
-	waiter->may_orphan = false;
+	waiter->kind = ARY_WAIT_PINNED;
 	waiter->is_dropped = false;
 	waiters->count--;
 }
@@ -189,15 +192,26 @@ int64_t ary_waiters_check_ms(const struct ary_waiters *waiters, uint64_t now_ms)
 					     : (int64_t)ary_less_u64(waiters->check_due_ms, now_ms);
 }
 
-static void drop_if_gone(struct ary_waiters *waiters, struct ary_waiter *waiter)
+static bool has_left(const struct ary_waiter *waiter)
 {
 	const union MHD_ConnectionInfo *info =
 		MHD_get_connection_info(waiter->connection, MHD_CONNECTION_INFO_CONNECTION_FD);
 
-	if (!waiter->was_at_eof) {
-		waiter->was_at_eof = info != NULL && ary_net_is_at_eof(info->connect_fd);
-		return;
-	}
+	return info != NULL && ary_net_has_peer_closed(info->connect_fd);
+}
+
+static bool must_drop(const struct ary_waiter *waiter, bool needs_slots, bool is_hung)
+{
+	if (waiter->checks <
+	    (is_hung || waiter->kind == ARY_WAIT_BRIEF ? BRIEF_CHECKS : STEP_CHECKS))
+		return false;
+	if (is_hung && waiter->kind == ARY_WAIT_CHUNK)
+		return true;
+	return (needs_slots || is_hung) && has_left(waiter);
+}
+
+static void drop(struct ary_waiters *waiters, struct ary_waiter *waiter)
+{
 	end_suspension(waiter, ARY_WAITER_HELD);
 	waiter->is_dropped = true;
 	waiter->turn = waiters->turns;
@@ -206,16 +220,22 @@ static void drop_if_gone(struct ary_waiters *waiters, struct ary_waiter *waiter)
 	ary_waiters_note_work(waiters);
 }
 
-void ary_waiters_drop_gone(struct ary_waiters *waiters, bool needs_slots, uint64_t now_ms)
+void ary_waiters_drop_gone(struct ary_waiters *waiters, bool needs_slots, bool is_hung,
+			   uint64_t now_ms)
 {
-	struct ary_waiter *next = needs_slots ? LIST_FIRST(&waiters->overdue) : NULL;
+	struct ary_waiter *next = LIST_FIRST(&waiters->overdue);
+	/* The watchdog gets one interval to refuse the queued writes with a proper response. */
+	bool is_still_hung = is_hung && waiters->was_hung;
 
+	waiters->was_hung = is_hung;
 	waiters->check_due_ms = now_ms + CHECK_MS;
 	while (next != NULL) {
 		struct ary_waiter *waiter = next;
 
 		next = LIST_NEXT(waiter, overdue_link);
-		drop_if_gone(waiters, waiter);
+		waiter->checks++;
+		if (must_drop(waiter, needs_slots, is_still_hung))
+			drop(waiters, waiter);
 	}
 }
 

@@ -40,6 +40,14 @@ enum ary_waiter_state {
 	ARY_WAITER_ORPHANED, /* the connection ended before the reply was ready */
 };
 
+/* What a request waits for. The kind decides when ary_waiters_drop_gone ends the connection. */
+enum ary_wait_kind {
+	ARY_WAIT_PINNED, /* work that uses the connection, which therefore never ends meanwhile */
+	ARY_WAIT_BRIEF,	 /* one commit or the like, which goes on without the connection */
+	ARY_WAIT_STEP,	 /* one of several steps; the others are lost with the connection */
+	ARY_WAIT_CHUNK,	 /* as STEP, with a part of the body still unread */
+};
+
 /* The state of one parked request, embedded in its owner. All zero: free. */
 struct ary_waiter {
 	struct MHD_Connection *connection;
@@ -47,9 +55,9 @@ struct ary_waiter {
 	uint64_t turn; /* the event loop iteration in which the waiter entered the state HELD */
 	enum ary_waiter_state state;
 	bool has_timeout; /* a libmicrohttpd timeout was set when the connection was suspended */
-	bool may_orphan;  /* set by the owner before each wait: the connection may end meanwhile */
-	LIST_ENTRY(ary_waiter) overdue_link; /* while SUSPENDED, if `may_orphan` */
-	bool was_at_eof;		     /* the last check found that the client had closed */
+	enum ary_wait_kind kind;	     /* set by the owner before each wait, unless PINNED */
+	LIST_ENTRY(ary_waiter) overdue_link; /* while SUSPENDED, unless PINNED */
+	uint64_t checks; /* how many checks have found the waiter in `overdue` */
 	bool is_dropped; /* the owner must close the connection instead of waiting on */
 };
 
@@ -64,6 +72,7 @@ struct ary_waiters {
 	bool must_reap;
 	LIST_HEAD(ary_overdue_list, ary_waiter) overdue;
 	uint64_t check_due_ms; /* when `overdue` is next checked for clients that have left */
+	bool was_hung;	       /* the disk hung at the last check */
 	struct ary_mutex lock; /* guards `ready` and `is_waiting` */
 	/* FIFO of waiters whose replies are ready */
 	STAILQ_HEAD(ary_waiter_list, ary_waiter) ready;
@@ -130,10 +139,12 @@ void ary_waiters_resume(struct ary_waiters *waiters);
 /* Milliseconds from NOW_MS until ary_waiters_drop_gone is due; -1: it has nothing to check. */
 int64_t ary_waiters_check_ms(const struct ary_waiters *waiters, uint64_t now_ms);
 
-/* If NEEDS_SLOTS, sets `is_dropped` in the suspended waiters with `may_orphan` whose sockets two
- * checks have found at EOF, and lets libmicrohttpd poll them. A client that has only half-closed
- * looks the same, so connections are dropped only while their slots are needed. */
-void ary_waiters_drop_gone(struct ary_waiters *waiters, bool needs_slots, uint64_t now_ms);
+/* Sets `is_dropped` in the overdue waiters whose clients have left, and lets libmicrohttpd poll
+ * them. A client that has only half-closed looks the same, so connections are dropped only if the
+ * server NEEDS_SLOTS, or its disk IS_HUNG. In the second case all waiters for a CHUNK are dropped,
+ * because TCP cannot deliver a close that is queued behind unread bytes. */
+void ary_waiters_drop_gone(struct ary_waiters *waiters, bool needs_slots, bool is_hung,
+			   uint64_t now_ms);
 
 /* Waits until no other thread is still inside ary_waiters_wake, so that WAITERS can be freed. No
  * waiter may be in use, now or later. */

@@ -409,6 +409,13 @@ void ary_walk_launch(struct ary_api *api, struct ary_call *call)
 	walk->outgoing->upstream->submit(walk->outgoing);
 }
 
+bool ary_walk_is_proxied(const struct ary_call *call)
+{
+	const struct ary_walk *walk = call->work;
+
+	return call->action->launch == ary_walk_launch && walk != NULL && walk->outgoing != NULL;
+}
+
 void ary_walk_finish(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_walk *walk = call->work;

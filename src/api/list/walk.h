@@ -70,4 +70,7 @@ void ary_walk_finish(struct ary_api *api, struct ary_call *call);
 /* Notes that deletes of WALK have got DURABILITY. */
 void ary_walk_note_durability(struct ary_walk *walk, enum ary_durability durability);
 
+/* Whether CALL is a walk whose current range is on another shard. */
+bool ary_walk_is_proxied(const struct ary_call *call);
+
 #endif

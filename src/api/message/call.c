@@ -58,8 +58,9 @@ void ary_call_wake_on_write(struct ary_write *write)
 
 bool ary_call_is_abandoned(const struct ary_call *call, uint64_t waited_ms)
 {
-	return call->client_fd > 0 && waited_ms > HALF_CLOSED_MS &&
-	       ary_net_is_at_eof(call->client_fd);
+	int fd = call->client_fd;
+
+	return fd < 0 || (fd > 0 && waited_ms > HALF_CLOSED_MS && ary_net_is_at_eof(fd));
 }
 
 _Static_assert((int)ARY_FIELD_ID_COUNT <= 64, "a bit for each");

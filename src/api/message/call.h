@@ -319,7 +319,8 @@ struct ary_call {
 	struct ary_shed_queue *queue;	/* likewise; see api/rate/shed.h */
 
 	void *http_context; /* private to the http layer */
-	int client_fd;	    /* set by http: the socket of the client; 0: there is none */
+	/* Set by http: the socket of the client. 0: there is none. -1: the connection has ended. */
+	_Atomic int client_fd;
 	/* Set by the api layer when it returns ARY_STEP_PARK: the wait is short, only for a commit,
 	 * a ReadIndex or a proxied read. The api layer does not read `request` before `wake`, so
 	 * the connection may close meanwhile. */

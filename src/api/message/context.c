@@ -35,6 +35,11 @@ bool ary_api_are_reads_cancelled(struct ary_api *api)
 	return atomic_load(&api->cancels_reads);
 }
 
+bool ary_api_is_disk_hung(struct ary_api *api)
+{
+	return atomic_load(&api->replica) != NULL && ary_store_is_hung(ary_api_store(api));
+}
+
 struct ary_budget *ary_api_flight_bytes(struct ary_api *api)
 {
 	return &api->flight_bytes;

@@ -46,7 +46,8 @@ struct ary_action {
 	enum ary_step (*begin)(struct ary_api *api, struct ary_call *call);
 	/* These two are needed only if `begin` may return PARK, which suspends the call. `launch`
 	 * then starts the work that the call waits for, and `finish` runs once the call is woken.
-	 * If `finish` sets no response status, the call is suspended again. */
+	 * If `finish` sets no response status, the call is suspended again. The work of a
+	 * write must not use the request's headers or socket (ary_api_may_abort). */
 	void (*launch)(struct ary_api *api, struct ary_call *call);
 	void (*finish)(struct ary_api *api, struct ary_call *call);
 };

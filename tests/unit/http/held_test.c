@@ -11,15 +11,22 @@
 #include "base/check.h"
 #include "lib/http/service.h"
 #include "lib/test.h"
+#include "store/core/state.h"
+#include "store/history/worker.h"
 
 enum { TURN_MS = 20, REPLY_BYTES = 16384, STRANGERS = 3 };
 
 #define PUT_OF(key, more) \
 	"PUT /keys/" key " HTTP/1.1\r\nHost: h\r\nContent-Length: 5\r\n" more "\r\nvalue"
+#define LINE "{\"cmd\":\"Set\",\"key\":\"line\",\"value\":\"1\"}\n"
+#define HEAD_OF(line, length) line " HTTP/1.1\r\nHost: h\r\nContent-Length: " #length "\r\n\r\n"
+/* More than one chunk of a large value. */
+#define HALF_UPLOAD HEAD_OF("PUT /keys/large", 156) LINE LINE
 #define GET_OF(key) "GET /keys/" key " HTTP/1.1\r\nHost: h\r\n\r\n"
 
 /* A write whose answer keeps the commit thread, and so all other writes. */
 struct fixture {
+	struct ary_history_query history_blocker; /* must be first */
 	struct service service;
 	struct ary_write blocker;
 	struct ary_mutex mutex;
@@ -71,7 +78,8 @@ static int start(void **state, bool is_library_unknown)
 	static struct fixture fixture;
 	const struct service_options options = {
 		.slots = 4,
-		.flight_bytes_max = 1 << 20,
+		.part_bytes = 16,
+		.flight_bytes_max = 16 << 20,
 		.is_library_unknown = is_library_unknown,
 	};
 
@@ -340,6 +348,81 @@ TEST_TWICE(writers_that_have_left_yield_their_slots_and_are_bounded)
 	while (!ary_wait_group_wait(&fixture->service.flight, 0))
 		turn(fixture);
 	expect_get(fixture, PUT_OF("left", ""), "HTTP/1.1 204 ");
+}
+
+static void release_and_drain(struct fixture *fixture)
+{
+	release(fixture);
+	while (fixture->service.slots.orphans > 0)
+		turn(fixture);
+}
+
+TEST_TWICE(writers_with_several_steps_yield_their_slots)
+{
+	struct fixture *fixture = *state;
+	const int staying[] = {put(fixture, HALF_UPLOAD LINE LINE), put(fixture, PUT_OF("b", ""))};
+	const int left[] = {put(fixture, HALF_UPLOAD),
+			    put(fixture, HEAD_OF("POST /changes", 39) LINE)};
+	char reply[REPLY_BYTES];
+
+	send_text(left[0], "unread");
+	for (unsigned i = 0; i < 2; i++)
+		assert_int_equal(shutdown(left[i], SHUT_WR), 0);
+	for (unsigned i = 0; i < 2; i++)
+		await_close(fixture, left[i]);
+	assert_int_equal(ary_budget_used(&fixture->service.slots.used), 2);
+	release_and_drain(fixture);
+	for (unsigned i = 0; i < 2; i++) {
+		expect(fixture, staying[i], "HTTP/1.1 201 ", reply);
+		close(staying[i]);
+	}
+	turn(fixture);
+}
+
+/* The upload does not half-close: over TCP, its close would be stuck behind its body. */
+TEST_TWICE(no_writer_that_has_left_keeps_a_slot_on_a_hung_disk)
+{
+	struct fixture *fixture = *state;
+	const int fds[] = {
+		put(fixture, HALF_UPLOAD),
+		put(fixture, HEAD_OF("DELETE /keys?prefix=b", 0)),
+		put(fixture, HEAD_OF("DELETE /keys?prefix=b&shards=all", 0)),
+		put(fixture, PUT_OF("a?lock", "")),
+	};
+
+	fixture->service.store->hung_call = UINT64_MAX;
+	for (unsigned i = 0; i < 4; i++) {
+		if (i > 0)
+			assert_int_equal(shutdown(fds[i], SHUT_WR), 0);
+		await_close(fixture, fds[i]);
+		assert_int_equal(ary_budget_used(&fixture->service.slots.used), 3 - i);
+	}
+	fixture->service.store->hung_call = 0;
+	release_and_drain(fixture);
+	expect_get(fixture, GET_OF("large"), "HTTP/1.1 404 ");
+}
+
+static void block_history(struct ary_history_query *query, const atomic_bool *stopped,
+			  const struct ary_error *err)
+{
+	(void)stopped;
+	(void)err;
+	block(&((struct fixture *)(void *)query)->blocker);
+}
+
+TEST_TWICE(an_undo_that_has_left_yields_its_slot)
+{
+	struct fixture *fixture = *state;
+
+	fixture->history_blocker.answer = block_history;
+	ary_history_worker_submit(fixture->service.store, &fixture->history_blocker);
+	int fd = put(fixture, HEAD_OF("GET /changes?undo=0", 0));
+	assert_int_equal(shutdown(fd, SHUT_WR), 0);
+	fixture->service.store->hung_call = UINT64_MAX;
+	await_close(fixture, fd);
+	assert_int_equal(fixture->service.slots.orphans, 1);
+	fixture->service.store->hung_call = 0;
+	release_and_drain(fixture);
 }
 
 static uint64_t count_keys(struct fixture *fixture)
