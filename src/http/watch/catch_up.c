@@ -25,6 +25,9 @@ enum {
 	RETAINED_BYTES_MAX = 512 * 1024,
 	/* At most this many watchers keep their feed's read buffers from one send to the next. */
 	WARM_MAX = 32,
+	/* So many more may be warm if their replies end, as a backup's does. Only a warm feed is
+	 * sure to reach a Mark, and slow watches may stay warm for ever. */
+	WARM_RESERVE = 4,
 	/* How long a watcher pauses if the budget of bytes in flight has no room for a line, or if
 	 * the watcher is ahead of the live feed. */
 	PAUSE_MS = 50,
@@ -354,7 +357,7 @@ static void cool_down(struct ary_watchers *watchers, struct ary_watcher *watcher
 		ary_feed_free_buffers(watcher->feed);
 	if (watcher->is_warm)
 		return;
-	if (watchers->warm_count == WARM_MAX) {
+	if (watchers->warm_count >= (watcher->follows ? WARM_MAX : WARM_MAX + WARM_RESERVE)) {
 		ary_feed_suspend(watcher->feed);
 		return;
 	}

@@ -105,4 +105,9 @@ void ary_placements_begin_group(struct ary_store *store);
  * before readers can see it. */
 void ary_placements_apply(struct ary_store *store);
 
+/* ---- Defined in store/feed ---- */
+
+/* Call this before the Set with SEQ loses UPLOAD. Pins the parts for each feed that needs them. */
+void ary_part_pins_offer(struct ary_upload *upload, uint64_t seq);
+
 #endif

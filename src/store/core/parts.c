@@ -20,6 +20,7 @@ enum { BUCKETS_PER_LINK_MAX = 8 };
 void ary_parts_init(struct ary_parts *parts)
 {
 	ary_mutex_init(&parts->lock);
+	ary_mutex_init(&parts->pins_lock);
 	parts->bucket_count = BUCKETS_MIN;
 	parts->buckets = ary_alloc(BUCKETS_MIN * sizeof(struct ary_parts_link *));
 	parts->omitted = ary_alloc(ARY_PARTS_OMITTED_MAX * sizeof(*parts->omitted));
@@ -168,6 +169,7 @@ void ary_parts_release(struct ary_parts *parts)
 	ary_mutex_unlock(&parts->lock);
 	free(parts->buckets);
 	free(parts->omitted);
+	ary_mutex_release(&parts->pins_lock);
 	ary_mutex_release(&parts->lock);
 }
 
@@ -284,12 +286,14 @@ void ary_parts_retire(struct ary_store *store, uint64_t seq)
 	struct ary_parts *parts = &store->parts;
 	ary_mutex_lock(&parts->lock);
 	struct ary_upload *upload = find_by_set_locked(parts, seq);
-	bool last = false;
-	if (upload != NULL) {
-		upload->is_current = false;
-		upload->retired_seq = atomic_load(&store->counters.seq);
-		last = unref_locked(parts, upload);
-	}
+	ary_mutex_unlock(&parts->lock);
+	if (upload == NULL)
+		return;
+	ary_part_pins_offer(upload, seq);
+	ary_mutex_lock(&parts->lock);
+	upload->is_current = false;
+	upload->retired_seq = atomic_load(&store->counters.seq);
+	bool last = unref_locked(parts, upload);
 	ary_mutex_unlock(&parts->lock);
 	if (last)
 		drop(upload);

@@ -17,6 +17,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <sys/queue.h>
 
 #include "base/status.h"
 #include "env/thread.h"
@@ -99,6 +100,8 @@ struct ary_parts {
 	struct ary_upload *due;		   /* unreferenced uploads, for the commit thread to drop */
 	struct ary_parts_omitted *omitted; /* a ring buffer of ARY_PARTS_OMITTED_MAX; owned */
 	uint64_t omitted_count;		   /* of all that were ever added */
+	struct ary_mutex pins_lock;	   /* guards `pins`; taken before `lock` */
+	LIST_HEAD(ary_part_pins_list, ary_part_pins) pins; /* store/feed/part_pins.h */
 };
 
 void ary_parts_init(struct ary_parts *parts);

@@ -10,6 +10,7 @@
 #include "store/core/log_cursor.h"
 #include "store/core/scan_prefixes.h"
 #include "store/core/state.h"
+#include "store/feed/part_pins.h"
 #include "store/placement/placement.h"
 
 /* A call returns PAUSE after it has read this many bytes without finding an item. */
@@ -28,7 +29,8 @@ enum { FULL_CHANGES_MAX = 1000 };
  *
  * FULL: all segments are pinned, and all changes emitted. An earlier compaction may have dropped a
  * change because of a later one. `end_seq` is chosen so that the pass includes this later change
- * (see ary_log_cursor_pin). So the state at `end_seq` is exact, and MARK follows.
+ * (see ary_log_cursor_pin). So the state at `end_seq` is exact, and MARK follows. Large values that
+ * are replaced during the pass are pinned too, or fast writers could prevent each MARK.
  *
  * A compaction that drops tombstones raises `purged_seq` to their highest seq before its output
  * enters the segment table. So a feed first pins segments, and then checks `purged_seq`. If that is
@@ -45,9 +47,10 @@ enum feed_pass {
 
 /* A large value whose parts are being emitted, before its Set. */
 struct feed_large {
-	struct ary_upload *upload; /* holds a reference; NULL: no large value */
-	uint64_t part;		   /* number of the next part */
-	bool is_fetched;	   /* `line` and `record` already have the next part */
+	struct ary_upload *upload;	 /* of a current value; holds a reference, or is NULL */
+	struct ary_pinned_value *pinned; /* of a replaced value; owned, or NULL */
+	uint64_t part;			 /* number of the next part */
+	bool is_fetched;		 /* `line` and `record` already have the next part */
 	struct ary_record_large large;
 	struct ary_buf set;  /* the line of the Set */
 	struct ary_buf line; /* the log line of the part that the feed emitted last */
@@ -78,6 +81,7 @@ struct ary_feed {
 	bool with_parts;
 	bool is_marked; /* nothing was emitted since a MARK at `seq` */
 	struct ary_log_cursor cursor;
+	struct ary_part_pins pins; /* started only in a PASS_FULL */
 	struct feed_large large;
 };
 
@@ -113,15 +117,23 @@ void ary_feed_set_limit(struct ary_feed *feed, uint64_t seq)
 static void unpin(struct ary_feed *feed)
 {
 	ary_log_cursor_release(&feed->cursor);
+	ary_part_pins_stop(&feed->pins);
 	if (feed->pass == PASS_FULL)
 		feed->pass = PASS_NONE;
+}
+
+static bool has_value(const struct feed_large *large)
+{
+	return large->upload != NULL || large->pinned != NULL;
 }
 
 static void end_large(struct feed_large *large)
 {
 	if (large->upload != NULL)
 		ary_parts_unref(large->upload);
+	ary_pinned_value_destroy(large->pinned);
 	large->upload = NULL;
+	large->pinned = NULL;
 	large->is_fetched = false;
 }
 
@@ -130,7 +142,7 @@ static void release_large(struct feed_large *large)
 	large->is_fetched = false;
 	ary_buf_release(&large->line);
 	ary_buf_release(&large->scratch);
-	if (large->upload == NULL)
+	if (!has_value(large))
 		ary_buf_release(&large->set);
 }
 
@@ -163,7 +175,7 @@ static void reset(struct ary_feed *feed, struct ary_feed_item *out)
 {
 	if (feed->has_emitted)
 		*out = (struct ary_feed_item){.kind = ARY_FEED_RESET};
-	ary_log_cursor_release(&feed->cursor);
+	unpin(feed);
 	feed->cursor.has_position = false;
 	feed->seq = 0;
 	feed->baseline_seq = 0;
@@ -188,7 +200,7 @@ static void handle_purge(struct ary_feed *feed, struct ary_feed_item *out)
 		reset(feed, out);
 		return;
 	}
-	ary_log_cursor_release(&feed->cursor);
+	unpin(feed);
 	feed->cursor.has_position = false;
 	feed->pass = PASS_INITIAL_DUE;
 }
@@ -225,6 +237,9 @@ static enum ary_status begin_full_pass(struct ary_feed *feed, struct ary_feed_it
 				       struct ary_error *err)
 {
 	uint64_t announced_seq;
+	/* Start first: a value that is replaced earlier is then replaced up to `announced_seq`. */
+	if (feed->with_parts)
+		ary_part_pins_start(&feed->pins, &feed->store->parts, feed->seq);
 	enum ary_status status = ary_log_cursor_pin(feed->store, feed->seq, ARY_CURSOR_ALL_SEGMENTS,
 						    &feed->cursor, &announced_seq, err);
 	if (status != ARY_OK)
@@ -232,6 +247,7 @@ static enum ary_status begin_full_pass(struct ary_feed *feed, struct ary_feed_it
 	feed->pass = PASS_FULL;
 	feed->end_seq = ary_min_u64(announced_seq, feed->limit);
 	feed->is_exact = announced_seq <= feed->limit;
+	ary_part_pins_narrow(&feed->pins, feed->seq, feed->end_seq);
 	if (is_purged(feed))
 		handle_purge(feed, out);
 	return ARY_OK;
@@ -293,7 +309,7 @@ static void end_pass(struct ary_feed *feed, struct ary_feed_item *out)
 	feed->is_marked = feed->pass == PASS_FULL && feed->is_exact;
 	feed->pass = feed->is_marked ? PASS_NONE : PASS_FULL_DUE;
 	feed->seq = ary_max_u64(feed->seq, feed->end_seq);
-	ary_log_cursor_release(&feed->cursor);
+	unpin(feed);
 	if (feed->is_marked)
 		emit_position(feed, ARY_FEED_MARK, out);
 }
@@ -371,9 +387,9 @@ static bool is_wanted(const struct ary_feed *feed, const struct ary_record *reco
 /* Begins to emit a large value: takes a reference to its parts. LINE is its Set, which was just
  * read.
  *
- * If a later change has replaced the Set, the parts may be gone, and LINE is skipped. That change
- * may lie beyond `end_seq`. The consumer's state at `end_seq` is then not exact (`is_exact`), so no
- * MARK may be emitted there. */
+ * If a later change has replaced the Set, the parts may be gone, and LINE is skipped. The
+ * consumer's state at `end_seq` stays exact only if `pins` shows that this change is older than the
+ * pass. */
 static enum ary_status begin_large(struct ary_feed *feed, struct ary_bytes line,
 				   struct ary_error *err)
 {
@@ -385,8 +401,9 @@ static enum ary_status begin_large(struct ary_feed *feed, struct ary_bytes line,
 	large->upload = ary_parts_acquire(&feed->store->parts, record->seq);
 	large->large = record->large;
 	large->part = 0;
-	if (large->upload == NULL)
+	if (large->upload == NULL && !ary_part_pins_take(&feed->pins, record->seq, &large->pinned))
 		feed->is_exact = false;
+	ary_part_pins_narrow(&feed->pins, record->seq, feed->end_seq);
 	return ARY_OK;
 }
 
@@ -396,9 +413,10 @@ static enum ary_status read_part(struct feed_large *large, bool may_block, struc
 	struct ary_location location;
 	struct ary_segment *segment;
 	struct ary_record *record = &large->record;
-	/* This cannot normally fail: all parts of the value exist as long as the feed holds a
-	 * reference to its upload. */
-	if (!ary_parts_open(large->upload, large->part, &location, &segment))
+	/* This cannot normally fail: all parts exist as long as the feed holds the value. */
+	if (large->pinned != NULL
+		    ? !ary_pinned_value_open(large->pinned, large->part, &location, &segment)
+		    : !ary_parts_open(large->upload, large->part, &location, &segment))
 		return ary_fail(err, ARY_CORRUPT, "part %" PRIu64 " of a value is missing",
 				large->part);
 	enum ary_status status =
@@ -467,7 +485,7 @@ static enum ary_status handle_line(struct ary_feed *feed, struct ary_bytes line,
 	bool is_emitted = !is_flag && is_wanted(feed, record);
 	if (is_emitted && record->large.count > 0 && feed->with_parts) {
 		enum ary_status status = begin_large(feed, line, err);
-		if (status != ARY_OK || feed->large.upload != NULL)
+		if (status != ARY_OK || has_value(&feed->large))
 			return status;
 		is_emitted = false;
 	}
@@ -512,7 +530,7 @@ static enum ary_status read_line(struct ary_feed *feed, struct ary_feed_item *ou
 static enum ary_status step(struct ary_feed *feed, struct ary_feed_item *out, size_t *bytes,
 			    struct ary_error *err)
 {
-	if (feed->large.upload != NULL)
+	if (has_value(&feed->large))
 		return next_of_large(feed, out, err);
 	if (feed->pass == PASS_NONE || feed->pass == PASS_FULL_DUE ||
 	    feed->pass == PASS_INITIAL_DUE)
@@ -571,9 +589,9 @@ enum ary_status ary_feed_fetch(struct ary_feed *feed, struct ary_error *err)
 {
 	struct feed_large *large = &feed->large;
 	feed->cursor.is_cached_only = false;
-	enum ary_status status = large->upload != NULL
+	enum ary_status status = has_value(large)
 					 ? read_part(large, true, err)
 					 : ary_log_cursor_peek(&feed->cursor, feed->seq, err);
-	large->is_fetched = large->upload != NULL && status == ARY_OK;
+	large->is_fetched = has_value(large) && status == ARY_OK;
 	return status == ARY_OK ? ARY_OK : fail_read(feed, status, err);
 }

@@ -46,6 +46,7 @@ struct write {
 struct client {
 	int fd;
 	const char *prefix;
+	bool is_backup;
 	unsigned values[KEYS]; /* 0: missing */
 	uint64_t seq;	       /* of the last line that was applied */
 	uint64_t mark;	       /* of the last Mark */
@@ -95,7 +96,7 @@ static void enter(struct fixture *fixture, struct client *client)
 	struct ary_changes changes = {.store = fixture->store.store,
 				      .after = client->seq,
 				      .prefix = ary_bytes_of(client->prefix),
-				      .follows = true};
+				      .follows = !client->is_backup};
 	struct ary_subscription *subscription = ary_subscription_create(&changes);
 	const int bytes = SOCKET_BYTES;
 	int ends[2];
@@ -437,6 +438,34 @@ TEST(long_value_reaches_many_prefixes)
 	stop(fixture);
 	free(value);
 	free(prefixes_of);
+	free(clients);
+	free(fixture);
+}
+
+/* The watches are as many as may be warm. A backup that chased the writes might never end. */
+TEST(backup_beside_slow_watches_ignores_later_writes)
+{
+	enum { WATCHES = 32, WRITES = 400 };
+	struct fixture *fixture = ary_alloc(sizeof(*fixture));
+	struct client *clients = ary_alloc((WATCHES + 1) * sizeof(*clients));
+
+	start(fixture);
+	for (int i = 0; i < WRITES; i++)
+		write_some(fixture);
+	for (int i = 0; i <= WATCHES; i++) {
+		clients[i] = (struct client){.prefix = "", .is_backup = i == WATCHES};
+		apply_write(&clients[i], &fixture->writes[0]);
+		enter(fixture, &clients[i]);
+		while (clients[i].size == 0)
+			assert_true(take(fixture, &clients[i], 1));
+	}
+	write_some(fixture);
+	while (take(fixture, &clients[WATCHES], LINE_BYTES))
+		continue;
+	assert_int_equal(clients[WATCHES].mark, fixture->writes[WRITES - 1].seq);
+	for (int i = 0; i <= WATCHES; i++)
+		leave(&clients[i]);
+	stop(fixture);
 	free(clients);
 	free(fixture);
 }

@@ -156,6 +156,87 @@ TEST(parts_come_before_their_set)
 	expect(after, "z", "+z=1 mark ");
 }
 
+/* Returns a feed that has begun its last pass. Large values are still to come. */
+static struct ary_feed *open_before_large_values(void)
+{
+	store_test_close(&store);
+	store.options.part_bytes = 100;
+	store_test_open(&store);
+	/* These parts are in a segment before those of the pass. */
+	struct ary_upload *early = large_begin(store.store);
+	assert_int_equal(large_parts(store.store, early, 1, 150), ARY_OK);
+	(void)store_test_compact_full(&store);
+	store_test_set(&store, "seen", "1");
+	struct ary_feed *feed = open_feed(ary_visibility_seq(store.store), "");
+	uint64_t first = store_test_set(&store, "first", "1");
+	assert_int_equal(large_name(store.store, early, "a"), ARY_OK);
+	ary_upload_close(early);
+	large_set(store.store, "b", 2, 450);
+	large_set(store.store, "b", 3, 250);
+	assert_int_equal(next(feed).seq, first);
+	return feed;
+}
+
+/* Reads FEED to its next Mark, which must be at SEQ. */
+static void expect_until_mark(struct ary_feed *feed, const char *expected, uint64_t seq)
+{
+	char text[TEXT_BYTES] = "";
+	struct ary_feed_item item;
+
+	while ((item = next(feed)).kind != ARY_FEED_MARK) {
+		describe(&item, text);
+		ary_feed_free_buffers(feed);
+	}
+	assert_string_equal(text, expected);
+	assert_int_equal(item.seq, seq);
+}
+
+/* Otherwise a backup never ends while clients write faster than it reads. */
+TEST(replaced_large_values_do_not_postpone_the_mark)
+{
+	struct ary_feed *feed = open_before_large_values();
+	uint64_t end = ary_visibility_seq(store.store);
+
+	store_test_remove(&store, "a");
+	large_set(store.store, "b", 4, 550);
+	(void)store_test_compact_full(&store);
+	expect_until_mark(feed, "part part +a= part part part +b= ", end);
+	ary_feed_close(feed);
+}
+
+TEST(suspended_feed_completes_a_replaced_large_value)
+{
+	struct ary_feed *feed = open_before_large_values();
+
+	store_test_set(&store, "a", "1");
+	store_test_set(&store, "b", "1");
+	assert_int_equal(next(feed).record->op, ARY_OP_PART);
+	ary_feed_suspend(feed);
+	expect_all(feed, "part +a= +a=1 +b=1 mark ");
+	ary_feed_close(feed);
+}
+
+/* Runs on the commit thread, whose next allocation is for the pin. */
+static void fail_memory_after_sync(void *context, enum fault_kind kind, const char *name)
+{
+	(void)context;
+	(void)name;
+	if (kind == FAULT_FILE_SYNC)
+		ary_alloc_fail_at(1, false);
+}
+
+TEST(large_value_that_cannot_be_pinned_postpones_the_mark)
+{
+	struct ary_feed *feed = open_before_large_values();
+
+	fault_env_set_hook(store.faults, fail_memory_after_sync, NULL);
+	store_test_remove(&store, "b");
+	fault_env_reset(store.faults);
+	ary_alloc_fail_at(0, false);
+	expect_all(feed, "part part +a= -b mark ");
+	ary_feed_close(feed);
+}
+
 TEST(feed_ends_at_its_limit)
 {
 	store_test_set(&store, "a", "1");
