@@ -19,6 +19,7 @@
 #include "http/exchange.h"
 #include "http/header_space.h"
 #include "net/socket.h"
+#include "net/stalled.h"
 
 /* How often a loop adapts to the memory caps. No index uses up ample memory in the longer time. */
 enum { FIT_MS = 250, FIT_AMPLE_MS = 5000 };
@@ -189,6 +190,9 @@ static void fit_memory(struct ary_loop *loop)
 					   ary_memory_cap(ARY_MEMORY_HOT) / loop->loops));
 	ary_slots_fit_memory(exchanges->slots.all);
 	ary_api_fit_memory(exchanges->api, ary_budget_max(&exchanges->slots.all->used));
+	unsigned evicted = ary_stalled_evict(exchanges->now_ms);
+	if (evicted > 0)
+		ary_diag(ARY_DIAG_WARN, "stalled_clients_reset", "count=%u", evicted);
 }
 
 /* One iteration of the event loop. If there is work to do at once, it does not wait for events.

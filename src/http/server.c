@@ -13,6 +13,7 @@
 #include "http/loop.h"
 #include "http/upstream/client.h"
 #include "http/watch/watchers.h"
+#include "net/buffers.h"
 #include "net/tls_terminator.h"
 
 /* What a client counts against its cap. The figures of docs/PERFORMANCE.md are for idle and for
@@ -171,6 +172,7 @@ enum ary_status ary_server_start(const struct ary_server_options *options, struc
 	status = ary_net_listen(&options->listen, &listen_fd, bound_out, err);
 	if (status != ARY_OK)
 		return status;
+	ary_buffers_bound_listener(listen_fd);
 	server = ary_alloc(sizeof(*server) + options->loops * sizeof(server->loops[0]));
 	ary_wait_group_init(&server->flight);
 	server->api = api;

@@ -5,7 +5,8 @@
  *
  * Threads: any.
  * Limits: a socket keeps its bounds when the cap changes. Bytes that are sent but unacknowledged
- * have no bound, so that a download fills a distant link. */
+ * have no bound, so that a download fills a distant link. stalled.h bounds the sum of all
+ * sockets. */
 #ifndef ARY_NET_BUFFERS_H
 #define ARY_NET_BUFFERS_H
 
@@ -19,6 +20,10 @@ size_t ary_buffers_fit(size_t wanted_bytes);
 /* Returns the receive buffer for a link with a round trip of RTT_US. It is a bandwidth-delay
  * product, so only distant clients get a large buffer. 0: the kernel tunes the buffer. */
 size_t ary_buffers_receive_bytes(uint32_t rtt_us);
+
+/* Shrinks the window that the kernel offers to the clients of LISTEN_FD before they are accepted.
+ * Needs Linux 5.14. */
+void ary_buffers_bound_listener(int listen_fd);
 
 /* Bounds the unsent and the unread bytes of FD, a connected TCP socket. */
 void ary_buffers_bound_tcp(int fd);

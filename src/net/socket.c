@@ -340,8 +340,7 @@ bool ary_net_has_peer_closed(int fd)
 	return poll(&state, 1, 0) > 0;
 }
 
-/* All zero if FD is no TCP socket. */
-static struct tcp_info tcp_info_of(int fd)
+struct tcp_info ary_net_tcp_info(int fd)
 {
 	struct tcp_info info = {0};
 	socklen_t size = sizeof(info);
@@ -355,13 +354,13 @@ uint64_t ary_net_backlog_ms(int listen_fd, int fd)
 	/* More than a second, because the caller has just made some room. */
 	enum { FULL_MS = 1050 };
 	/* Of a listening socket, Linux reports the backlog's length and limit in these fields. */
-	const struct tcp_info backlog = tcp_info_of(listen_fd);
+	const struct tcp_info backlog = ary_net_tcp_info(listen_fd);
 	uint64_t length = backlog.tcpi_unacked, length_max = backlog.tcpi_sacked;
 
 	if (length == 0 || length_max == 0)
 		return 0;
 	/* Nothing was sent on FD yet, so that time counts from the end of the TCP handshake. */
-	return ary_max_u64(tcp_info_of(fd).tcpi_last_data_sent, FULL_MS * length / length_max);
+	return ary_max_u64(ary_net_tcp_info(fd).tcpi_last_data_sent, FULL_MS * length / length_max);
 }
 
 bool ary_net_is_readable(int fd)

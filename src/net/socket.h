@@ -94,6 +94,11 @@ bool ary_net_is_at_eof(int fd);
  * the connection is broken. Does not block. */
 bool ary_net_has_peer_closed(int fd);
 
+struct tcp_info;
+
+/* Returns the kernel's statistics of FD. All zero if FD is no TCP socket. */
+struct tcp_info ary_net_tcp_info(int fd);
+
 /* Returns how long connections wait in the backlog of LISTEN_FD, from which FD was just accepted.
  * 0: the backlog is empty now. A full backlog counts as a second at least, because a client then
  * has to repeat its SYN. A partly full backlog counts in proportion. */

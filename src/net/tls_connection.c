@@ -46,6 +46,7 @@ struct ary_tls_connection *ary_tls_connection_create(int fd, uint64_t key_bytes_
 	connection->key_bytes_max = key_bytes_max;
 	connection->client = (struct ary_tls_side){.connection = connection, .fd = fd};
 	connection->server = (struct ary_tls_side){.connection = connection, .fd = -1};
+	ary_stalled_track(&connection->tracked, fd);
 	ary_client_address_get(fd, (struct ary_bytes){NULL, 0}, connection->address);
 	return connection;
 }
@@ -80,6 +81,7 @@ void ary_tls_connection_end_session(struct ary_tls_connection *connection)
 void ary_tls_connection_destroy(struct ary_tls_connection *connection)
 {
 	ary_tls_connection_end_session(connection);
+	ary_stalled_untrack(&connection->tracked);
 	close_side(&connection->client);
 	close_side(&connection->server);
 	free(connection);

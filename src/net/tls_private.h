@@ -14,6 +14,7 @@
 #include "base/bytes.h"
 #include "net/client_address.h"
 #include "net/poller.h"
+#include "net/stalled.h"
 #include "net/tls_credentials.h"
 
 /* Wraps BYTES for GnuTLS. GnuTLS only reads them, but its pointer type is not const. */
@@ -53,8 +54,9 @@ struct ary_tls_side {
 struct ary_tls_connection {
 	TAILQ_ENTRY(ary_tls_connection) link; /* in the terminator's list for `state` */
 	enum ary_tls_state state;
-	uint64_t deadline_ms;	    /* when `state` times out, if that state has a timeout */
-	struct ary_tls_side client; /* the encrypted socket */
+	uint64_t deadline_ms;		   /* when `state` times out, if that state has a timeout */
+	struct ary_tls_side client;	   /* the encrypted socket */
+	struct ary_tracked_socket tracked; /* of `client` */
 	/* the client's address; saved here, because the socket forgets it after a disconnect */
 	char address[ARY_CLIENT_ADDRESS_BYTES];
 	/* the unencrypted socket to our HTTP server; closed when that server has closed its end */

@@ -108,6 +108,7 @@ uint64_t ary_slots_accepted_max(const struct ary_slots *slots)
 
 void ary_slot_open(struct ary_loop_slots *slots, struct ary_slot *slot, uint64_t now_ms)
 {
+	ary_stalled_track(&slot->tracked, slot->fd);
 	if (ary_budget_take(&slots->all->used, 1))
 		slot->state = ARY_SLOT_BUSY;
 	ary_slot_idle(slots, slot, now_ms);
@@ -150,6 +151,7 @@ bool ary_slot_admits(const struct ary_slots *all, const struct ary_slot *slot, c
 
 void ary_slot_orphan(struct ary_slots *all, struct ary_slot *slot)
 {
+	ary_stalled_untrack(&slot->tracked);
 	if (slot->state != ARY_SLOT_BUSY ||
 	    atomic_load(&all->orphans) / 2 >= ary_budget_max(&all->used))
 		return;
@@ -160,6 +162,7 @@ void ary_slot_orphan(struct ary_slots *all, struct ary_slot *slot)
 
 void ary_slot_release(struct ary_loop_slots *slots, struct ary_slot *slot)
 {
+	ary_stalled_untrack(&slot->tracked);
 	dequeue(slots, slot);
 	if (slot->state == ARY_SLOT_BUSY)
 		ary_budget_give(&slots->all->used, 1);

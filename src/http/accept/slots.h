@@ -25,6 +25,7 @@
 
 #include "base/budget.h"
 #include "env/thread.h"
+#include "net/stalled.h"
 
 enum { ARY_SLOT_IDLE_MS = 5000 };
 
@@ -41,8 +42,9 @@ struct ary_slot {
 	TAILQ_ENTRY(ary_slot) link;
 	enum ary_slot_state state;
 	bool is_evicted; /* guarded by the shared lock while `state` is EVICTABLE */
-	int fd;		 /* must stay open until ary_slot_release */
+	int fd;		 /* must stay open until ary_slot_orphan or ary_slot_release */
 	uint64_t idle_since_ms;
+	struct ary_tracked_socket tracked;
 };
 
 TAILQ_HEAD(ary_slot_queue, ary_slot);

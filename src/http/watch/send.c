@@ -218,6 +218,7 @@ void ary_watcher_destroy(struct ary_watchers *watchers, struct ary_watcher *watc
 		ary_live_unref(watchers);
 	ary_topics_unref(&watchers->topics, watcher->topic);
 	ary_rate_release(&watcher->usage);
+	ary_stalled_untrack(&watcher->tracked);
 	close_socket(watchers, watcher, is_broken);
 	if (watcher->on_end != NULL)
 		watcher->on_end(watcher->end_context);

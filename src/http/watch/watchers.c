@@ -215,6 +215,7 @@ static void subscribe(struct ary_watchers *watchers, struct ary_subscription *su
 		refuse(watchers, subscription);
 		return;
 	}
+	ary_stalled_track(&watcher->tracked, watcher->fd);
 	ary_net_prepare_stream(watcher->fd, watchers->options.reply_timeout_ms);
 	frame.bytes = ary_buf_view(&subscription->head);
 	watcher->state = ARY_WATCHER_UNSYNCED;

@@ -23,6 +23,7 @@
 #include "http/watch/topics.h"
 #include "http/watch/watchers.h"
 #include "net/poller.h"
+#include "net/stalled.h"
 #include "store/feed/feed.h"
 
 enum ary_watcher_state {
@@ -54,6 +55,7 @@ struct ary_watcher {
 	/* Depending on `state`, the timer is for the next heartbeat, the send or close timeout, or
 	 * the end of a pause or long poll. */
 	struct ary_timer timer;
+	struct ary_tracked_socket tracked; /* of `fd` */
 	struct ary_topic *topic;
 	struct ary_feed *feed; /* for catching up; NULL: the client is up to date at `seq` */
 	/* The cold read that is using `feed` on a reader thread, or NULL. The watchers thread must

@@ -10,6 +10,7 @@
 #include "lib/http/rest.h"
 #include "lib/http/wire.h"
 #include "lib/test.h"
+#include "net/socket.h"
 
 enum { MIB = 1024 * 1024, UPLOADS = 5 };
 
@@ -154,6 +155,27 @@ TEST(a_long_line_fits_up_to_the_overdraft)
 	assert_int_equal(ask(rest, "POST", "/changes", line(6 * MIB)), 200);
 	assert_int_equal(ask(rest, "POST", "/changes", line(8 * MIB)), 503);
 	rest_expect_flight(rest, 0);
+}
+
+/* The server reads nothing during a long poll, so the rest stays in its TCP buffers. */
+TEST(the_youngest_of_many_stalled_clients_is_reset)
+{
+	enum { CLIENTS = 90 };
+	static const char request[128 * 1024] = "GET /keys/polled HTTP/1.1\r\nHost: 127.0.0.1\r\n"
+						"Prefer: wait=60\r\nIf-None-Match: *\r\n\r\n";
+	struct rest *rest = *state;
+	int fds[CLIENTS];
+	size_t sent;
+
+	rest_expect_put(rest, "/keys/polled", "1", 1, 201);
+	for (int i = 0; i < CLIENTS; i++) {
+		fds[i] = wire_open(rest->server->port);
+		assert_true(ary_net_send_some(fds[i], request, sizeof(request), &sent));
+	}
+	assert_true(wire_is_closed_within(fds[CLIENTS - 1], WIRE_TIMEOUT_MS));
+	assert_false(ary_net_is_readable(fds[0]));
+	for (int i = 0; i < CLIENTS; i++)
+		ary_net_reset(fds[i]);
 }
 
 TEST(a_change_cannot_build_a_large_tree)

@@ -1,15 +1,19 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: while memory is short, the kernel holds little for a peer that does not read, also with
- * --connections-max. A distant client gets a larger window. Ample memory changes nothing. */
+ * --connections-max. A distant client gets a larger window. Ample memory changes nothing.
+ * Stalled clients beyond their share are reset, the youngest first. */
 /* Tier: asan */
 #include "net/buffers.h"
 
+#include <netinet/tcp.h>
 #include <sys/socket.h>
 
 #include "base/memory/memory.h"
+#include "env/thread.h"
 #include "lib/http/wire.h"
 #include "lib/test.h"
 #include "net/socket.h"
+#include "net/stalled.h"
 
 enum { KIB = 1024 };
 
@@ -58,20 +62,79 @@ TEST(a_pair_holds_one_record)
 	ary_net_close(ends[1]);
 }
 
-TEST(a_connection_holds_little)
+struct link {
+	int client;
+	int fd;
+	struct ary_tracked_socket tracked;
+};
+
+static void open_link(struct link *link)
 {
 	const struct ary_address address = {.host = "127.0.0.1"};
 	struct ary_address bound;
-	int listen_fd, fd;
+	int listen_fd;
 
 	assert_int_equal(ary_net_listen(&address, &listen_fd, &bound, NULL), ARY_OK);
-	int client = wire_open(bound.port);
-	while (ary_net_accept(listen_fd, &fd) != ARY_OK)
+	ary_buffers_bound_listener(listen_fd);
+	link->client = wire_open(bound.port);
+	while (ary_net_accept(listen_fd, &link->fd) != ARY_OK)
 		continue;
-	ary_buffers_bound_tcp(client);
-	ary_buffers_bound_tcp(fd);
-	assert_in_range(fill(fd), 1, 600 * KIB);
-	wire_close(client);
-	ary_net_close(fd);
 	ary_net_close(listen_fd);
+	ary_buffers_bound_tcp(link->client);
+	ary_buffers_bound_tcp(link->fd);
+	ary_stalled_track(&link->tracked, link->fd);
+}
+
+static void close_link(struct link *link)
+{
+	ary_stalled_untrack(&link->tracked);
+	wire_close(link->client);
+	ary_net_close(link->fd);
+}
+
+TEST(a_connection_holds_little_and_keeps_window_scaling)
+{
+	struct link link;
+
+	open_link(&link);
+	assert_in_range(fill(link.fd), 1, 600 * KIB);
+	assert_int_not_equal(ary_net_tcp_info(link.fd).tcpi_rcv_wscale, 0);
+	close_link(&link);
+}
+
+static void await_stall(int fd)
+{
+	while (ary_net_tcp_info(fd).tcpi_last_data_sent < ARY_STALLED_MS ||
+	       ary_net_tcp_info(fd).tcpi_last_data_recv < ARY_STALLED_MS)
+		ary_thread_sleep(10);
+}
+
+TEST(stalled_clients_beyond_their_share_are_reset)
+{
+	enum { COUNT = 100 };
+	static char unread[1024 * KIB];
+	struct link links[COUNT], idle;
+	size_t kept_bytes = 0;
+
+	for (int i = 0; i < COUNT; i++) {
+		open_link(&links[i]);
+		(void)fill(links[i].client);
+	}
+	open_link(&idle);
+	await_stall(idle.fd);
+	for (int i = 0; i < COUNT; i++)
+		await_stall(links[i].fd);
+	assert_int_equal(ary_stalled_evict(0), 0); /* --connections-max wins */
+	ary_memory_set_limit(64 << 20, 0);
+	(void)ary_memory_set_index_bytes(33 << 20);
+	assert_in_range(ary_stalled_evict(0), 1, COUNT - 1);
+	assert_false(ary_net_has_peer_closed(links[0].fd) || ary_net_has_peer_closed(idle.fd));
+	for (int i = 0; i < COUNT; i++) {
+		ssize_t got = recv(links[i].fd, unread, sizeof(unread), MSG_PEEK);
+
+		kept_bytes += got > 0 ? (size_t)got : 0;
+		close_link(&links[i]);
+	}
+	assert_in_range(kept_bytes, 1, 1024 * KIB);
+	close_link(&idle);
 }
