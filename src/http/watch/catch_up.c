@@ -260,6 +260,45 @@ static bool has_room(const struct ary_watchers *watchers)
 							 ary_budget_max(flight_bytes) / 4));
 }
 
+/* Whether WATCHER's reply ends, and its client may read all keys: a backup, export or move. */
+static bool has_priority(const struct ary_watcher *watcher)
+{
+	const struct ary_prefixes *keys = ary_topic_keys(watcher->topic);
+
+	return !watcher->follows && watcher->until_ms == 0 &&
+	       (keys == NULL || ary_prefixes_contain(keys, ary_bytes_of("")));
+}
+
+/* Returns WATCHER's share of the buffered bytes that `preempt` may free. */
+static uint64_t preemptible_bytes(const struct ary_watcher *watcher)
+{
+	const struct ary_watch_chunk *chunk = watcher->chunk;
+
+	return chunk == NULL || has_priority(watcher) ? 0 : chunk->charged_bytes / chunk->refs;
+}
+
+/* Disconnects slow watchers to make room for one with priority, which they could starve. The
+ * longest blocked go first. Slow watchers may keep a quarter of the budget. */
+static void preempt(struct ary_watchers *watchers)
+{
+	uint64_t kept_bytes = ary_budget_max(watchers->options.flight_bytes) / 4;
+	uint64_t bytes = 0;
+	struct ary_watcher *next;
+
+	for (const struct ary_watcher *slow = TAILQ_FIRST(&watchers->others); slow != NULL;
+	     slow = TAILQ_NEXT(slow, link))
+		bytes += preemptible_bytes(slow);
+	for (struct ary_watcher *slow = TAILQ_FIRST(&watchers->others);
+	     slow != NULL && bytes > kept_bytes && !has_room(watchers); slow = next) {
+		uint64_t share = preemptible_bytes(slow);
+
+		next = TAILQ_NEXT(slow, link);
+		bytes = ary_less_u64(bytes, share);
+		if (share > 0)
+			ary_watcher_destroy(watchers, slow, true);
+	}
+}
+
 /* Returns the last seq that WATCHER may read from the log. A watcher that will switch to the shared
  * live feed must not get ahead of that feed (`live_seq`). If it is ahead already, its client's seq
  * is from another store, and there is no limit. */
@@ -432,6 +471,8 @@ static void read_next(struct ary_watchers *watchers, struct ary_watcher *watcher
 		ary_watcher_move(watchers, watcher, ARY_WATCHER_FETCHING);
 		return;
 	}
+	if (!has_room(watchers) && has_priority(watcher))
+		preempt(watchers);
 	if (!has_room(watchers)) {
 		read_later(watchers, watcher);
 		return;

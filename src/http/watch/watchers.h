@@ -11,7 +11,7 @@
  *
  * Backpressure: if a socket is full, the thread buffers at most one chunk for it, and reads the log
  * again later. A watcher is disconnected if it takes nothing for `reply_timeout_ms`, or if there is
- * no memory for its chunk.
+ * no memory for its chunk, or if a backup needs that memory.
  * Threads: any may subscribe, await a key and drain; start and stop belong to one thread. */
 #ifndef ARY_HTTP_WATCH_WATCHERS_H
 #define ARY_HTTP_WATCH_WATCHERS_H

@@ -288,7 +288,7 @@ static void start(struct fixture *fixture)
 {
 	const struct ary_watchers_options options = {.slots = &fixture->slots,
 						     .flight_bytes = &fixture->flight_bytes,
-						     .reply_timeout_ms = TIMEOUT_MS};
+						     .reply_timeout_ms = UINT64_C(10) * TIMEOUT_MS};
 
 	ary_diag_set_level(ARY_DIAG_ERROR);
 	store_test_begin(&fixture->store);
@@ -445,24 +445,32 @@ TEST(long_value_reaches_many_prefixes)
 /* The watches are as many as may be warm. A backup that chased the writes might never end. */
 TEST(backup_beside_slow_watches_ignores_later_writes)
 {
-	enum { WATCHES = 32, WRITES = 400 };
+	enum { WATCHES = 32, WRITES = 60, FLIGHT_BYTES = 8 << 20, OTHER_BYTES = 3 << 20 };
 	struct fixture *fixture = ary_alloc(sizeof(*fixture));
 	struct client *clients = ary_alloc((WATCHES + 1) * sizeof(*clients));
+	char value[8000] = ""; /* so long that a chunk is full before its time is up */
+	uint64_t last = 0;
 
 	start(fixture);
+	ary_budget_init(&fixture->flight_bytes, FLIGHT_BYTES);
+	memset(value, '0', sizeof(value) - 1);
 	for (int i = 0; i < WRITES; i++)
-		write_some(fixture);
+		last = store_test_set(&fixture->store, "b/0", value);
 	for (int i = 0; i <= WATCHES; i++) {
 		clients[i] = (struct client){.prefix = "", .is_backup = i == WATCHES};
-		apply_write(&clients[i], &fixture->writes[0]);
+		clients[i].seq = last - WRITES + 1;
 		enter(fixture, &clients[i]);
 		while (clients[i].size == 0)
 			assert_true(take(fixture, &clients[i], 1));
 	}
 	write_some(fixture);
-	while (take(fixture, &clients[WATCHES], LINE_BYTES))
-		continue;
-	assert_int_equal(clients[WATCHES].mark, fixture->writes[WRITES - 1].seq);
+	/* Now the backup needs the memory of some watches, and must not wait for their timeout. */
+	ary_budget_charge(&fixture->flight_bytes, OTHER_BYTES);
+	for (time_t begun = time(NULL); take(fixture, &clients[WATCHES], LINE_BYTES);)
+		assert_true(time(NULL) < begun + TIMEOUT_MS / 1000);
+	assert_int_equal(clients[WATCHES].mark, last);
+	assert_in_range(ary_budget_used(&fixture->slots), WATCHES / 2, WATCHES - 1);
+	ary_budget_give(&fixture->flight_bytes, OTHER_BYTES);
 	for (int i = 0; i <= WATCHES; i++)
 		leave(&clients[i]);
 	stop(fixture);
