@@ -34,6 +34,7 @@
 #include "api/routes.h"
 #include "base/alloc.h"
 #include "base/check.h"
+#include "store/import/importer.h"
 
 struct ary_api *ary_api_create(const struct ary_api_options *options)
 {
@@ -54,6 +55,8 @@ struct ary_api *ary_api_create(const struct ary_api_options *options)
 	ary_budget_init(&api->long_body_bytes, options->flight_bytes_max / 2);
 	ary_budget_follow(&api->flight_bytes, ARY_MEMORY_BODIES, 1);
 	ary_budget_follow(&api->long_body_bytes, ARY_MEMORY_BODIES, 2);
+	ary_budget_init(&api->delete_bytes, ARY_IMPORTER_BASE_BYTES);
+	ary_budget_follow(&api->delete_bytes, ARY_MEMORY_BODIES, ARY_IMPORTER_BASE_DIVISOR);
 	ary_budget_init(&api->watchers, options->watchers_max);
 	api->rate = ary_rate_create(options->env);
 	api->shed = ary_shed_create();

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/memory/pressure.h"
 
 /* Counts down to the allocation that must fail; 0: none fails. Only tests set it. */
 static atomic_ulong fail_countdown;
@@ -73,13 +74,19 @@ bool ary_alloc_try_fails(void)
 
 void *ary_try_alloc_zeroed(size_t size)
 {
-	return ary_alloc_try_fails() ? NULL : calloc(1, size > 0 ? size : 1);
+	if (ary_alloc_try_fails())
+		return NULL;
+	if (size > ARY_PRESSURE_BLOCK_BYTES)
+		return ary_pressure_calloc(size);
+	return calloc(1, size > 0 ? size : 1);
 }
 
 void *ary_try_realloc(void *pointer, size_t size)
 {
 	if (ary_alloc_try_fails())
 		return NULL;
+	if (size > ARY_PRESSURE_BLOCK_BYTES)
+		return ary_pressure_realloc(pointer, size);
 	/* On some systems a size of 0 would free POINTER. */
 	return realloc(pointer, size > 0 ? size : 1);
 }

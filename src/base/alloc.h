@@ -3,7 +3,8 @@
  *
  * There are two kinds of allocators. If the program chooses the size, the allocator aborts when
  * memory runs out. If a client or a file chooses the size (bodies, values, keys, scan buffers), use
- * the ary_try_ functions. These return a failure, which tests can inject. */
+ * the ary_try_ functions. These return a failure, which tests can inject. Near the memory limit,
+ * they also fail for large blocks (memory/pressure.h). */
 #ifndef ARY_BASE_ALLOC_H
 #define ARY_BASE_ALLOC_H
 

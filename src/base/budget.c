@@ -46,13 +46,6 @@ bool ary_budget_take_within(struct ary_budget *budget, uint64_t amount, uint64_t
 	return true;
 }
 
-bool ary_budget_take_alone(struct ary_budget *budget, uint64_t amount)
-{
-	uint64_t nothing = 0;
-
-	return atomic_compare_exchange_strong(&budget->used, &nothing, amount);
-}
-
 bool ary_budget_fits(const struct ary_budget *budget, uint64_t amount)
 {
 	return fits_beside(ary_budget_max(budget), ary_budget_used(budget), amount);

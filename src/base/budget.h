@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* A lock-free quota: counts how much of a limited resource is in use, such as bytes or slots.
  *
- * Threads: any. The total exceeds the maximum only through ary_budget_take_alone,
- * ary_budget_charge, an overdraft (memory/charge.h), or a cap that shrinks. */
+ * Threads: any. The total exceeds the maximum only through ary_budget_charge, an overdraft
+ * (memory/charge.h), or a cap that shrinks. */
 #ifndef ARY_BASE_BUDGET_H
 #define ARY_BASE_BUDGET_H
 
@@ -35,10 +35,6 @@ ARY_MUST_CHECK bool ary_budget_take(struct ary_budget *budget, uint64_t amount);
 /* As ary_budget_take, with MAX in place of the maximum. */
 ARY_MUST_CHECK bool ary_budget_take_within(struct ary_budget *budget, uint64_t amount,
 					   uint64_t max);
-
-/* Takes AMOUNT if the budget is unused, even if AMOUNT exceeds the maximum. Without this, an AMOUNT
- * above the maximum could never be taken. False: the budget is in use, and nothing was taken. */
-ARY_MUST_CHECK bool ary_budget_take_alone(struct ary_budget *budget, uint64_t amount);
 
 /* Whether AMOUNT would fit now; takes nothing. */
 bool ary_budget_fits(const struct ary_budget *budget, uint64_t amount);

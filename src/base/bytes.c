@@ -10,6 +10,7 @@
 #include "base/alloc.h"
 #include "base/charclass.h"
 #include "base/check.h"
+#include "base/memory/pressure.h"
 #include "base/number.h"
 
 enum { FIRST_CAPACITY_BYTES = 64 };
@@ -134,7 +135,7 @@ bool ary_buf_reserve(struct ary_buf *buf, size_t more)
 	if (more > PTRDIFF_MAX - buf->size)
 		return false;
 	needed = buf->size + more;
-	capacity *= 2;
+	capacity = ary_pressure_next_capacity(capacity);
 	if (capacity < FIRST_CAPACITY_BYTES)
 		capacity = FIRST_CAPACITY_BYTES;
 	if (capacity < needed)

@@ -6,6 +6,7 @@
 
 #include "base/alloc.h"
 #include "base/memory/memory.h"
+#include "base/memory/pressure.h"
 #include "base/number.h"
 #include "cluster/cluster_private.h"
 #include "log/filename.h"
@@ -209,6 +210,19 @@ static bool wait_for_room(struct ary_cluster *cluster, const struct ary_inbound_
 	return ary_inbox_wait_for_room(&cluster->inbox, bytes, ROOM_TIMEOUT_MS);
 }
 
+/* Replication is never refused. Without a claim, the entries take the commit thread's room. */
+static bool read_entries(struct ary_frame_body *body, struct ary_buf *out)
+{
+	size_t bytes = ary_frame_body_size(body);
+	bool is_claimed = bytes > ARY_PRESSURE_BLOCK_BYTES &&
+			  ary_pressure_claim(bytes, ARY_CLAIM_BRIEF_MS);
+	bool is_read = ary_frame_body_read(body, out);
+
+	if (is_claimed)
+		ary_pressure_end_claim(bytes);
+	return is_read;
+}
+
 static bool handle_raft_message(struct ary_cluster *cluster, size_t from,
 				struct ary_frame_body *body)
 {
@@ -219,7 +233,7 @@ static bool handle_raft_message(struct ary_cluster *cluster, size_t from,
 	inbound->message.peer_id = ary_cluster_id_at(cluster, from);
 	/* Skipped entries leave a gap, which makes the leader send them again. */
 	bool is_skipped = is_good && !wait_for_room(cluster, inbound, ary_frame_body_size(body));
-	if (is_good && !is_skipped && ary_frame_body_read(body, &inbound->lines) &&
+	if (is_good && !is_skipped && read_entries(body, &inbound->lines) &&
 	    check_records(inbound)) {
 		ary_cluster_enqueue(cluster, inbound);
 		return true;

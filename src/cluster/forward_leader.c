@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "base/memory/charge.h"
 #include "base/memory/memory.h"
+#include "base/memory/pressure.h"
 #include "base/number.h"
 #include "cluster/cluster_private.h"
 #include "cluster/write_codec.h"
@@ -161,8 +162,10 @@ void ary_forwards_forget(struct ary_forwards *forwards, size_t peer)
 
 /* ---- Forwarded writes ---- */
 
-/* Charges FORWARDED, whose frame has FRAME_BYTES. False: the write must be refused. */
-static bool charge_frame(struct forwarded_write *forwarded, uint64_t frame_bytes)
+/* Charges FORWARDED, whose frame has FRAME_BYTES. For a large write, also claims *CLAIM_OUT bytes.
+ * False: the write must be refused. */
+static bool charge_frame(struct forwarded_write *forwarded, uint64_t frame_bytes,
+			 uint64_t *claim_out)
 {
 	struct ary_budget *budget = forwarded->forwards->cluster->options.flight_bytes;
 	const struct ary_write_head *head = &forwarded->head;
@@ -171,8 +174,11 @@ static bool charge_frame(struct forwarded_write *forwarded, uint64_t frame_bytes
 	if (budget == NULL || ary_memory_cap(ARY_MEMORY_PEERS) == UINT64_MAX)
 		return true;
 	forwarded->charge.budget = budget;
-	if (head->upload == 0 && (head->is_batch || head->is_update))
-		return ary_charge_raise(&forwarded->charge, bytes, NULL) == ARY_OK;
+	if (head->upload == 0 && (head->is_batch || head->is_update)) {
+		*claim_out = bytes > ARY_PRESSURE_BLOCK_BYTES ? bytes : 0;
+		return ary_charge_raise(&forwarded->charge, bytes, NULL) == ARY_OK &&
+		       (*claim_out == 0 || ary_pressure_claim(bytes, ARY_CLAIM_AT_ONCE));
+	}
 	/* A refusal would break off an upload or an import. The window bounds their writes. */
 	ary_budget_charge(budget, bytes);
 	forwarded->charge.bytes = bytes;
@@ -290,17 +296,20 @@ bool ary_forwards_handle_write(struct ary_forwards *forwards, size_t peer,
 {
 	struct forwarded_write *forwarded = ARY_NEW(struct forwarded_write);
 	struct ary_wire wire = {.rest = body->start};
+	uint64_t claimed_bytes = 0;
 
 	forwarded->forwards = forwards;
 	forwarded->from = peer;
 	forwarded->id = ary_wire_number(&wire);
 	body->start = wire.rest;
 	bool has_head = ary_write_codec_read_head(&wire, &forwarded->head);
-	if (has_head && !charge_frame(forwarded, ary_frame_body_size(body))) {
+	if (has_head && !charge_frame(forwarded, ary_frame_body_size(body), &claimed_bytes)) {
 		reply(forwarded, NULL);
 		return true;
 	}
-	if (!has_head || !receive(forwarded, body)) {
+	bool is_received = has_head && receive(forwarded, body);
+	ary_pressure_end_claim(claimed_bytes);
+	if (!is_received) {
 		free_forwarded(forwarded);
 		return false;
 	}

@@ -13,7 +13,6 @@
 
 #include "base/check.h"
 #include "base/diag.h"
-#include "base/memory/memory.h"
 #include "base/number.h"
 #include "cluster/cluster_private.h"
 #include "cluster/invariants.h"
@@ -191,11 +190,9 @@ static bool send_entries(struct ary_cluster *cluster, size_t to, uint64_t last)
 	message.seq_term = pipeline->last_term;
 	/* Usually the follower lacks only the current group commit, which is in memory. A large
 	 * group that contains atomic batches is read from the log instead. It must be split between
-	 * batches, and only decoded records show where a batch ends. A group beyond the cap is
-	 * also read from the log, to avoid a second copy in memory. */
+	 * batches, and only decoded records show where a batch ends. */
 	if (group->last > 0 && group->last <= last && message.seq + 1 == cluster->group_first &&
-	    group->lines.size <= ary_memory_cap(ARY_MEMORY_PEERS) &&
-	    (!group->has_batch || group->lines.size <= INFLIGHT_BYTES_MAX))
+	    !group->is_discarded && (!group->has_batch || group->lines.size <= INFLIGHT_BYTES_MAX))
 		shared = pack_group(cluster, &message);
 	else
 		shared = made = pack_entries(cluster, to, &message, last);

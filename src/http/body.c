@@ -6,6 +6,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/memory/charge.h"
+#include "base/memory/pressure.h"
 #include "base/number.h"
 #include "env/env.h"
 #include "http/reply.h"
@@ -26,6 +27,8 @@ static enum ary_status grow(struct ary_buf *body, size_t capacity, struct ary_bu
 	size_t more = capacity - body->capacity;
 	uint8_t *data;
 
+	if (capacity > ARY_CHARGE_SMALL_BYTES && !ary_pressure_admits(more))
+		return ARY_BUSY;
 	if (!ary_budget_take(flight_bytes, more)) {
 		if (!ary_charge_is_exempt(flight_bytes, capacity))
 			return ARY_BUSY;

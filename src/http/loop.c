@@ -13,6 +13,7 @@
 #include "base/check.h"
 #include "base/diag.h"
 #include "base/memory/memory.h"
+#include "base/memory/pressure.h"
 #include "base/number.h"
 #include "env/env.h"
 #include "http/accept/acceptor.h"
@@ -234,6 +235,7 @@ static void run(void *context)
 {
 	struct ary_loop *loop = context;
 
+	ary_pressure_guard_thread(ARY_CLAIM_AT_ONCE);
 	while (handle_commands(loop))
 		turn(loop, wait_ms(loop));
 	/* Sends an error reply to clients that still stream a request body, which may never end.

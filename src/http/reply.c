@@ -107,9 +107,7 @@ bool ary_reply_charge(const struct ary_response *response, bool is_read,
 	uint64_t bytes = held_bytes(response);
 
 	if (is_read && (response->has_value || bytes > COMPOSED_BYTES))
-		return ary_budget_take(flight_bytes, bytes) ||
-		       ary_charge_raise(&(struct ary_charge){.budget = flight_bytes}, bytes,
-					NULL) == ARY_OK;
+		return ary_charge_take(flight_bytes, bytes);
 	ary_budget_charge(flight_bytes, bytes);
 	return true;
 }

@@ -419,7 +419,9 @@ bool ary_record_parse_sha256(struct ary_bytes digits, uint8_t *out)
  * empty string has a buffer to point into. */
 static size_t room_for(const struct text *text)
 {
-	return text->kind != PLAIN ? text->raw.size + 1 : 0;
+	if (text->kind == PLAIN)
+		return 0;
+	return (text->kind == BASE64 ? text->raw.size / 4 * 3 : text->raw.size) + 1;
 }
 
 /* Decodes TEXT. *OUT borrows from the line if TEXT is plain, and else from SCRATCH. INVALID if TEXT

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/memory/pressure.h"
 #include "base/number.h"
 #include "log/record.h"
 
@@ -113,9 +114,22 @@ void ary_line_reader_close(struct ary_line_reader *reader)
 	free(reader->data);
 }
 
-/* Moves the unread bytes to the front of the read buffer, and doubles the buffer if they fill more
- * than half of it. Lines that are too long (ARY_LINE_LONG) are discarded, so the buffer stays
- * within twice the longest valid line. */
+/* The capacity for the next read. Lines that are too long (ARY_LINE_LONG) are discarded, so it
+ * stays within twice the longest valid line. Where memory is short, it shrinks after a long
+ * line. */
+static size_t wanted_capacity(const struct ary_line_reader *reader)
+{
+	size_t capacity = reader->capacity;
+
+	if (capacity - reader->size < ary_min_u64(reader->size, CHUNK_BYTES / 2))
+		return ary_pressure_next_capacity(capacity);
+	if (capacity > ARY_PRESSURE_BLOCK_BYTES && reader->size <= CHUNK_BYTES &&
+	    ary_pressure_applies())
+		return 2 * (size_t)CHUNK_BYTES;
+	return capacity;
+}
+
+/* Moves the unread bytes to the front of the read buffer, and resizes the buffer. */
 static enum ary_status make_room(struct ary_line_reader *reader, struct ary_error *err)
 {
 	size_t rest = reader->size - reader->start;
@@ -125,15 +139,16 @@ static enum ary_status make_room(struct ary_line_reader *reader, struct ary_erro
 	reader->searched -= reader->start;
 	reader->start = 0;
 	reader->size = rest;
-	if (rest <= reader->capacity / 2)
+	size_t capacity = wanted_capacity(reader);
+	if (capacity == reader->capacity)
 		return ARY_OK;
-	uint8_t *data = ary_try_realloc(reader->data, reader->capacity * 2);
+	uint8_t *data = ary_try_realloc(reader->data, capacity);
 	if (data == NULL)
 		return ary_fail(err, ARY_NO_MEMORY,
 				"%s: no memory to read a line at offset %" PRIu64, reader->name,
 				reader->data_offset);
 	reader->data = data;
-	reader->capacity *= 2;
+	reader->capacity = capacity;
 	return ARY_OK;
 }
 

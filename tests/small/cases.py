@@ -25,7 +25,7 @@ from mix import HEAVY, SHARED_KEY, SHARED_VALUE, USER_LINES, WEIGHTS, User, comp
 from nodes import Site, next_address
 from traffic import Certificate
 
-USERS = 200
+USERS, STALLED_CLIENTS = 200, 30
 # The default limits of one request.
 VALUE_BYTES_MAX, BATCH_BYTES_MAX, BATCH_CHANGES_MAX, PATCH_BYTES_MAX = 64 * MIB, 4 * MIB, 10000, MIB
 BATCH_KEYS = [f"shared/batch/{i:04}" for i in range(BATCH_CHANGES_MAX)]
@@ -118,7 +118,7 @@ class Case:
                     self.run_phases(*self.random.sample(phases, len(phases)))
                 self.run_phases(self.every_kind)
             self.run_phases(self.audit, self.largest_value, self.largest_transaction,
-                            self.largest_patch, self.make_room)
+                            self.largest_patch, self.long_lines, self.make_room)
         self.say(f"the slowest /livez took {max(node.slowest_probe for node in self.nodes):.1f} s")
 
     def run_phases(self, *phases):
@@ -303,6 +303,32 @@ class Case:
         for node in self.nodes:
             self.ask("PATCH", "/keys/largest", patch, node).expect(200)
         self.expect_value("largest", patch)
+
+    def long_lines(self):
+        """Each thread that reads a line of megabytes needs its own copy. Stalled clients hold most
+        connections meanwhile."""
+        value = b"v" * (BATCH_BYTES_MAX - 4096)
+        body = compact_json([{"cmd": "Set", "key": "largest", "value": value.decode()}])
+
+        def write():
+            return self.ask("POST", "/changes", body).expect(200).json()["seqs"][0]
+
+        def read_old():
+            reply = self.ask("GET", f"/keys/largest?at={revision}")
+            assert reply.expect(200, *[410] * self.is_cache).status == 410 or reply.body == value
+
+        def write_and_follow():
+            for _ in range(3):
+                self.ask("GET", f"/changes?prefix=largest&after={write() - 1}").expect(200)
+
+        revision, _ = write(), write()
+        with contextlib.ExitStack() as stalled:
+            for node in self.nodes * STALLED_CLIENTS:
+                caller = stalled.enter_context(contextlib.closing(Caller([node], random)))
+                with contextlib.suppress(Refused):
+                    caller.send("PUT", "/keys/largest", b"v", {"Content-Length": 3000})
+            in_parallel([write_and_follow, self.compact] +
+                        [read_old, lambda: self.expect_value("largest", value)] * 6)
 
     def make_room(self):
         """New keys of another length get at least half of the memory that a delete frees."""

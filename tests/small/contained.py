@@ -105,10 +105,13 @@ class Caller:
             raise Unknown(reply.outcome())
         return reply
 
-    def abandon(self, method, target, body=None, headers=None):
-        """Sends a request, reads nothing for a second, and leaves."""
+    def send(self, method, target, body=None, headers=None):
         with self.connected():
             self.client.socket.sendall(self.request(method, target, body, headers).bytes())
+
+    def abandon(self, *request):
+        """Sends a request, reads nothing for a second, and leaves."""
+        self.send(*request)
         time.sleep(1)
         self.close()
 

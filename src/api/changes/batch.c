@@ -22,6 +22,7 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "base/memory/charge.h"
+#include "base/memory/memory.h"
 #include "base/number.h"
 #include "change/array.h"
 #include "log/json_string.h"
@@ -318,6 +319,14 @@ static enum ary_step prepare(struct ary_call *call)
 	struct batch *batch = call->work;
 	struct ary_write *first = batch->first;
 
+	/* The commit thread makes no claim for its lines (base/memory/pressure.h). Only control
+	 * characters make them that long. */
+	if (batch->commit_bytes > ary_memory_cap(ARY_MEMORY_BODIES))
+		return ary_problem_respond(
+			call, ARY_PROBLEM_TOO_MANY_BYTES,
+			"the changes take %" PRIu64
+			" bytes in the log; send less at once, or give the server more memory",
+			batch->commit_bytes);
 	/* The body was kept only for a proxy: the writes borrow from `scratch`. */
 	ary_proxied_body_forget(batch->api, call);
 	if (recharge(call, batch->commit_bytes + batch->count * ary_grant_name(call->grant).size) !=

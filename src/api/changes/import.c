@@ -572,7 +572,7 @@ enum ary_step ary_changes_remove(struct ary_api *api, struct ary_call *call)
 	/* UINT64_MAX: delete keys of any length. An earlier run of the server may have allowed
 	 * longer keys than this one does. */
 	if (step == ARY_STEP_GO_ON)
-		step = begin(api, call, ary_api_capped_bytes(api), UINT64_MAX);
+		step = begin(api, call, ary_api_delete_bytes(api), UINT64_MAX);
 	/* The keys are deleted by importing Reset lines for the prefix. If that has failed already,
 	 * remove_next reports the error. */
 	if (step == ARY_STEP_GO_ON)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "api/message/context.h"
 
+#include "store/import/importer.h"
 #include "store/update/update.h"
 
 void ary_api_set_progress(struct ary_api *api, uint64_t done_bytes, uint64_t total_bytes)
@@ -38,6 +39,15 @@ bool ary_api_are_reads_cancelled(struct ary_api *api)
 bool ary_api_is_disk_hung(struct ary_api *api)
 {
 	return atomic_load(&api->replica) != NULL && ary_store_is_hung(ary_api_store(api));
+}
+
+struct ary_budget *ary_api_delete_bytes(struct ary_api *api)
+{
+	struct ary_budget *budget = ary_api_capped_bytes(api);
+
+	return budget == NULL || ary_budget_fits(budget, ary_importer_base_bytes())
+		       ? budget
+		       : &api->delete_bytes;
 }
 
 struct ary_budget *ary_api_flight_bytes(struct ary_api *api)

@@ -43,6 +43,7 @@ struct ary_api {
 	atomic_bool is_locked_out; /* another process has locked the data directory */
 	struct ary_budget flight_bytes;
 	struct ary_budget long_body_bytes; /* memory for bodies longer than one chunk */
+	struct ary_budget delete_bytes;	   /* see ary_api_delete_bytes */
 	_Atomic uint64_t connections_max;  /* the limit in force, for the metrics */
 	struct ary_budget watchers;	   /* slots for change feed connections */
 	struct ary_rate *rate;		   /* owned; see api/rate/rate.h */
@@ -79,6 +80,10 @@ static inline struct ary_budget *ary_api_capped_bytes(struct ary_api *api)
 {
 	return ary_budget_is_capped(&api->flight_bytes) ? &api->flight_bytes : NULL;
 }
+
+/* As ary_api_capped_bytes, for a prefix delete. That is the way out of a full memory, so one at a
+ * time has a reserve, which stalled clients cannot use up. */
+struct ary_budget *ary_api_delete_bytes(struct ary_api *api);
 
 /* Returns the store, borrowed until it is closed. Only the handlers of routes with `needs_store`
  * may call this. */

@@ -4,8 +4,9 @@
 #include <inttypes.h>
 
 #include "base/memory/memory.h"
-#include "env/cgroup.h"
+#include "env/resources/cgroup.h"
 #include "env/pages.h"
+#include "env/resources/resident.h"
 #include "env/thread.h"
 
 /* A smaller limit has no room for huge pages that are mostly unused. */
@@ -66,5 +67,7 @@ void ary_resources_apply(uint64_t command, struct ary_config *config)
 	ary_pages_retain_freed(ary_memory_cap(ARY_MEMORY_FREED));
 	if (config->memory_bytes > 0 && config->memory_bytes < HUGE_PAGES_LIMIT_BYTES_MIN)
 		ary_pages_forbid_huge();
+	if (config->memory_bytes > 0)
+		ary_pressure_set_system(ary_resident_open());
 	log_choice(config, &found);
 }

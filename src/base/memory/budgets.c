@@ -10,6 +10,12 @@
 static const uint64_t SMALL_BYTES = 64 * MIB;
 /* The floors, and the program with its stacks and its tables in the kernel. */
 static const uint64_t FIXED_BYTES = 28 * MIB;
+/* The kernel's memory for the process, and the code that runs. */
+static const uint64_t SYSTEM_BYTES = 4 * MIB;
+/* The lines of the largest transaction. */
+static const uint64_t COMMIT_BYTES = 5 * MIB + 512 * KIB;
+/* The program's own heap, and one largest request. */
+static const uint64_t WORK_BYTES = 20 * MIB;
 
 enum {
 	/* Keys also leave this fraction of the limit: for the margin, for larger buffers in a large
@@ -17,6 +23,8 @@ enum {
 	RESERVE_DIVISOR = 20,
 	MARGIN_DIVISOR = 64,
 	BUFFERS_DIVISOR = 128,
+	/* For page tables and sockets. */
+	KERNEL_DIVISOR = 256,
 	/* With this much spare memory, nothing is capped. */
 	AMPLE_MIB = 768,
 	LOOPS_MAX = 8,
@@ -63,6 +71,13 @@ uint64_t ary_budgets_cap(uint64_t limit_bytes, uint64_t index_bytes, enum ary_me
 	if (spare_mib >= AMPLE_MIB)
 		return UINT64_MAX;
 	return USES[use].floor_bytes + spare_mib * MIB * USES[use].share_mib / AMPLE_MIB;
+}
+
+uint64_t ary_budgets_resident_bytes(uint64_t limit_bytes, uint64_t index_bytes)
+{
+	return ary_max_u64(ary_less_u64(limit_bytes,
+					SYSTEM_BYTES + COMMIT_BYTES + limit_bytes / KERNEL_DIVISOR),
+			   index_bytes + WORK_BYTES);
 }
 
 /* Returns WANTED, but at least 1, and at most one for each SMALL_BYTES of the limit. */

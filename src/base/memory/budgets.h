@@ -36,6 +36,10 @@ uint64_t ary_budgets_margin_bytes(uint64_t limit_bytes);
  * the options limit USE. */
 uint64_t ary_budgets_cap(uint64_t limit_bytes, uint64_t index_bytes, enum ary_memory_use use);
 
+/* The anonymous memory of the process up to which claims are granted (pressure.h). It rises with an
+ * index that has outgrown the limit, so that such a store is still served and compacted. */
+uint64_t ary_budgets_resident_bytes(uint64_t limit_bytes, uint64_t index_bytes);
+
 /* The default number of event loops for CPUS processors. */
 unsigned ary_budgets_loops(uint64_t limit_bytes, unsigned cpus);
 

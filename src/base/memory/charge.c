@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 
+#include "base/memory/pressure.h"
 #include "base/number.h"
 
 bool ary_charge_is_exempt(const struct ary_budget *budget, uint64_t bytes)
@@ -38,11 +39,19 @@ enum ary_status ary_charge_raise(struct ary_charge *charge, uint64_t bytes, stru
 
 	if (charge->budget == NULL || more == 0)
 		return ARY_OK;
+	if (bytes + charge->other_bytes > ARY_CHARGE_SMALL_BYTES && !ary_pressure_admits(more))
+		return ary_fail(err, ARY_BUSY, "other requests use all of the memory");
 	if (!ary_budget_take(charge->budget, more))
 		status = overdraw(charge->budget, charge->bytes + charge->other_bytes, more, err);
 	if (status == ARY_OK)
 		charge->bytes = bytes;
 	return status;
+}
+
+bool ary_charge_take(struct ary_budget *budget, uint64_t bytes)
+{
+	return (bytes <= ARY_CHARGE_SMALL_BYTES || ary_pressure_admits(bytes)) &&
+	       (ary_budget_take(budget, bytes) || overdraw(budget, 0, bytes, NULL) == ARY_OK);
 }
 
 void ary_charge_lower(struct ary_charge *charge, uint64_t bytes)

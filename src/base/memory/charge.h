@@ -7,6 +7,8 @@
  * - A small request, while the budget is capped. So a few large requests cannot stop all others.
  *   The number of connections limits that memory.
  *
+ * Only a small request may grow while the process is at its ceiling (pressure.h).
+ *
  * Threads: one at a time for each charge. */
 #ifndef ARY_BASE_MEMORY_CHARGE_H
 #define ARY_BASE_MEMORY_CHARGE_H
@@ -28,6 +30,10 @@ bool ary_charge_is_exempt(const struct ary_budget *budget, uint64_t bytes);
 /* Raises CHARGE to at least BYTES. BUSY: the budget has no room, and CHARGE is unchanged. */
 ARY_MUST_CHECK enum ary_status ary_charge_raise(struct ary_charge *charge, uint64_t bytes,
 						struct ary_error *err);
+
+/* As ary_charge_raise, for a request that holds nothing else. Release BYTES with
+ * ary_budget_give. */
+ARY_MUST_CHECK bool ary_charge_take(struct ary_budget *budget, uint64_t bytes);
 
 /* Lowers CHARGE to at most BYTES. 0 releases it. */
 void ary_charge_lower(struct ary_charge *charge, uint64_t bytes);

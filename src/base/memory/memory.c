@@ -6,6 +6,7 @@
 #include "base/number.h"
 
 static _Atomic uint64_t limit;
+static _Atomic uint64_t resident_max;
 static _Atomic unsigned uncapped_uses;
 /* Inverted, so that the initial 0 is no cap. */
 static _Atomic uint64_t inverted_caps[ARY_MEMORY_USES];
@@ -27,6 +28,7 @@ bool ary_memory_set_index_bytes(uint64_t bytes)
 {
 	bool has_changed = false;
 
+	resident_max = ary_budgets_resident_bytes(limit, bytes);
 	for (enum ary_memory_use use = 0; use < ARY_MEMORY_USES; use++) {
 		bool is_capped = (uncapped_uses & 1U << use) == 0;
 		uint64_t default_cap = ary_budgets_cap(limit, bytes, use);
@@ -40,6 +42,11 @@ bool ary_memory_set_index_bytes(uint64_t bytes)
 		has_changed = true;
 	}
 	return has_changed;
+}
+
+uint64_t ary_memory_resident_max(void)
+{
+	return resident_max;
 }
 
 uint64_t ary_memory_cap(enum ary_memory_use use)

@@ -23,6 +23,9 @@ uint64_t ary_memory_limit(void);
 /* Sets the caps for an index of BYTES. Returns whether a cap has changed. */
 bool ary_memory_set_index_bytes(uint64_t bytes);
 
+/* ary_budgets_resident_bytes, for the limit and the index. */
+uint64_t ary_memory_resident_max(void);
+
 /* The most bytes for USE. UINT64_MAX: no cap. */
 uint64_t ary_memory_cap(enum ary_memory_use use);
 

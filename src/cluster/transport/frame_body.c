@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "cluster/transport/frame_body.h"
 
-#include "base/memory/memory.h"
 #include "base/number.h"
-#include "env/pages.h"
 
 enum { SKIP_BYTES = 4096 };
 
@@ -14,9 +12,6 @@ size_t ary_frame_body_size(const struct ary_frame_body *body)
 
 bool ary_frame_body_read(struct ary_frame_body *body, struct ary_buf *out)
 {
-	/* A frame beyond the cap needs the memory that earlier requests have left in the heap. */
-	if (body->unread_bytes > ary_memory_cap(ARY_MEMORY_PEERS))
-		ary_pages_trim();
 	if (!ary_buf_reserve(out, ary_frame_body_size(body)) || !ary_buf_append(out, body->start))
 		return false;
 	if (body->unread_bytes > 0 &&

@@ -6,6 +6,7 @@
 
 #include "api/auth/tokens.h"
 #include "base/alloc.h"
+#include "base/memory/pressure.h"
 #include "base/number.h"
 #include "env/env.h"
 #include "http/upstream/client_private.h"
@@ -228,6 +229,7 @@ static void run(void *context)
 {
 	struct ary_upstream_loop *loop = context;
 
+	ary_pressure_guard_thread(ARY_CLAIM_AT_ONCE);
 	ary_upstream_open_curl(loop);
 	while (turn(loop))
 		continue;

@@ -8,6 +8,7 @@
 #include "api/rate/rate.h"
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/memory/charge.h"
 #include "http/watch/watchers_private.h"
 #include "net/socket.h"
 
@@ -77,7 +78,7 @@ static bool make_chunk(struct ary_watchers *watchers, struct ary_watch_frame *fr
 
 	if (frame->chunk != NULL)
 		return true;
-	if (!ary_budget_take(flight_bytes, bytes) && !ary_budget_take_alone(flight_bytes, bytes))
+	if (!ary_charge_take(flight_bytes, bytes))
 		return false;
 	chunk = ary_try_alloc(sizeof(*chunk));
 	if (chunk == NULL) {

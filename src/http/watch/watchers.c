@@ -10,6 +10,7 @@
 #include "api/changes/feed.h"
 #include "api/rate/rate.h"
 #include "base/alloc.h"
+#include "base/memory/pressure.h"
 #include "env/env.h"
 #include "http/watch/watchers_private.h"
 #include "net/socket.h"
@@ -441,6 +442,7 @@ static bool turn(struct ary_watchers *watchers)
 
 static void run(void *context)
 {
+	ary_pressure_guard_thread(ARY_CLAIM_BRIEF_MS);
 	while (turn(context))
 		continue;
 }

@@ -6,6 +6,7 @@
 
 #include "base/alloc.h"
 #include "base/diag.h"
+#include "base/memory/pressure.h"
 #include "base/number.h"
 #include "store/archive/retention.h"
 #include "store/commit/commit.h"
@@ -502,6 +503,7 @@ static void run(void *context)
 	struct ary_compactor *compactor = store->compactor;
 	struct ary_key_index_builder builder = {.count = 0};
 	bool is_run;
+	ary_pressure_guard_thread(ARY_CLAIM_JOB_MS);
 	(void)ary_key_index_builder_run(&builder, store, &compactor->pacer, has_other_work);
 	while (wait_for_work(store, &is_run)) {
 		ary_retired_close_unused(&compactor->retired);

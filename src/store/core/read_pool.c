@@ -2,6 +2,7 @@
 #include "store/core/read_pool.h"
 
 #include "base/memory/memory.h"
+#include "base/memory/pressure.h"
 #include "base/number.h"
 #include "store/core/state.h"
 
@@ -91,6 +92,7 @@ static struct ary_read_job *next_job(struct ary_read_pool *pool)
 
 static void run(void *context)
 {
+	ary_pressure_guard_thread(ARY_CLAIM_READ_MS);
 	for (struct ary_read_job *job = next_job(context); job != NULL; job = next_job(context))
 		job->run(job->context);
 }

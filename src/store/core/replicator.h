@@ -63,6 +63,7 @@ uint64_t ary_replicator_log_term(const struct ary_replicated_log *log, uint64_t 
 struct ary_replicator_group {
 	uint64_t last;		/* the seq of the group's last record */
 	struct ary_bytes lines; /* borrowed until `wait_for_quorum` returns */
+	bool is_discarded;	/* only the size of `lines` is valid: read them from the log */
 	bool has_batch; /* `lines` has an atomic batch, which must not be split across messages */
 };
 

@@ -158,6 +158,9 @@ static enum ary_status search_file(struct search *search, size_t file, struct ar
 			ary_key_index_drop(search->files->store, &source->lines);
 			uses_table = false;
 		}
+		/* The scan has its own buffer, and one line may have megabytes. */
+		ary_buf_release(&search->text);
+		ary_buf_release(&search->scratch);
 		if (!uses_table)
 			status = ary_history_files_scan(search->files, &block, visit_line, search,
 							err);
@@ -206,8 +209,6 @@ enum ary_status ary_history_search(struct ary_history_files *files, struct ary_i
 	}
 	free(search.hashes);
 	ary_buf_release(&search.bucket.entries);
-	ary_buf_release(&search.text);
-	ary_buf_release(&search.scratch);
 	return status;
 }
 

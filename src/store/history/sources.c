@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/memory/pressure.h"
 #include "base/number.h"
 #include "log/scan.h"
 #include "store/archive/check.h"
@@ -320,22 +321,24 @@ static enum ary_status read_line(const struct ary_history_source *file,
 				 struct ary_error *err)
 {
 	size_t size = location->size > 0 ? location->size : FIRST_BYTES;
-	for (;; size *= 2) {
+	for (out->size = 0;; size = ary_pressure_next_capacity(size)) {
 		size_t got = 0;
-		out->size = 0;
-		if (!ary_buf_reserve(out, size))
+		if (!ary_buf_reserve(out, size - out->size))
 			return ary_fail(err, ARY_NO_MEMORY, "no memory to read a line of %zu bytes",
 					size);
-		enum ary_status status = ary_file_read_at(file->lines.file, location->offset,
-							  out->data, size, &got, err);
+		uint8_t *end = out->data + out->size;
+		enum ary_status status = ary_file_read_at(file->lines.file,
+							  location->offset + out->size, end,
+							  size - out->size, &got, err);
 		if (status != ARY_OK)
 			return status;
-		const uint8_t *newline = memchr(out->data, '\n', got);
+		const uint8_t *newline = memchr(end, '\n', got);
 		if (newline != NULL) {
 			out->size = (size_t)(newline - out->data) + 1;
 			return ARY_OK;
 		}
-		if (got < size || size > ARY_RECORD_LINE_BYTES_MAX)
+		out->size += got;
+		if (out->size < size || size > ARY_RECORD_LINE_BYTES_MAX)
 			return ary_fail(err, ARY_CORRUPT, "the line has no end");
 	}
 }

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/alloc.h"
+#include "base/memory/pressure.h"
 #include "store/core/state.h"
 #include "store/history/worker_private.h"
 
@@ -53,6 +54,7 @@ static void run(void *context)
 {
 	static const struct ary_error none = {.status = ARY_OK};
 	struct ary_history_worker *worker = context;
+	ary_pressure_guard_thread(ARY_CLAIM_READ_MS);
 	struct ary_history_query *query = next_query(worker, 0);
 	while (query != NULL) {
 		uint64_t caller = query->caller;

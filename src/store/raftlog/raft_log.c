@@ -10,6 +10,7 @@
 #include "base/diag.h"
 #include "base/memory/memory.h"
 #include "base/number.h"
+#include "env/pages.h"
 #include "log/filename.h"
 #include "log/scan.h"
 #include "store/commit/append.h"
@@ -299,9 +300,13 @@ static enum ary_status replicate(struct ary_store *store, const struct ary_appen
 	const struct ary_replicator_group group = {
 		.last = store->committer.seq,
 		.lines = {lines->data + lines->size - append->data_bytes, append->data_bytes},
+		.is_discarded = append->data_bytes > ary_memory_cap(ARY_MEMORY_PEERS),
 		.has_batch = append->has_batch,
 	};
 	struct ary_error own;
+	/* Sending takes another buffer, and there is room for only one of that size. */
+	if (group.is_discarded)
+		ary_pages_discard(lines->data, lines->size);
 	enum ary_status status = replicator->submit(replicator->context, &group, err);
 	/* CANCELLED: leadership was lost before the group was sent. Truncate it, or it might still
 	 * be committed after a restart. */

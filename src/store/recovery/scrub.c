@@ -6,6 +6,7 @@
 
 #include "base/alloc.h"
 #include "base/diag.h"
+#include "base/memory/pressure.h"
 #include "store/core/rate_limit.h"
 #include "store/datadir/log_reader.h"
 
@@ -91,6 +92,7 @@ static void run(void *context)
 	struct ary_store *store = context;
 	struct ary_scrubber *scrubber = store->scrubber;
 	size_t verified = 0;
+	ary_pressure_guard_thread(ARY_CLAIM_JOB_MS);
 	for (size_t i = 0; i < scrubber->segment_count; i++) {
 		enum ary_status status = verify_segment(store, &scrubber->segments[i]);
 		if (status == ARY_CANCELLED || status == ARY_CORRUPT)

@@ -15,6 +15,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/memory/pressure.h"
 #include "base/number.h"
 #include "store/core/state.h"
 #include "store/update/round.h"
@@ -323,6 +324,7 @@ static void run(void *context)
 	struct ary_store *store = context;
 	struct ary_updater *updater = store->updater;
 
+	ary_pressure_guard_thread(ARY_CLAIM_AT_ONCE);
 	ary_mutex_lock(&store->updater->lock);
 	while (!updater->is_stopping) {
 		uint64_t wait_us = 0;

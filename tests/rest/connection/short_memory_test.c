@@ -127,6 +127,30 @@ TEST(working_memory_counts_and_fits_alone)
 	rest_expect_flight(rest, 0);
 }
 
+TEST(a_prefix_delete_passes_stalled_uploads)
+{
+	static const char head[] =
+		"PUT /keys/held HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: 1048576\r\n\r\n";
+	static char body[MIB - 1];
+	struct rest *rest = *state;
+	int fds[2 * UPLOADS];
+
+	rest_expect_put(rest, "/keys/gone", "1", 1, 201);
+	hold(rest, fds);
+	for (int i = UPLOADS; i < 2 * UPLOADS; i++) {
+		fds[i] = wire_open(rest->server->port);
+		assert_true(wire_send(fds[i], head, strlen(head)));
+		assert_true(wire_send(fds[i], body, sizeof(body)));
+	}
+	rest_expect_flight(rest, (uint64_t)2 * UPLOADS * MIB);
+	assert_int_equal(ask(rest, "POST", "/changes", line(1)), 503);
+	rest_expect(rest, "DELETE", "/keys?prefix=gone", 200);
+	rest_expect(rest, "GET", "/keys/gone", 404);
+	for (int i = 0; i < 2 * UPLOADS; i++)
+		wire_close(fds[i]);
+	rest_expect_flight(rest, 0);
+}
+
 TEST(a_long_old_value_keeps_its_attributes)
 {
 	struct rest *rest = *state;
@@ -148,11 +172,11 @@ TEST(a_long_old_value_keeps_its_attributes)
 	ary_buf_release(&text);
 }
 
-TEST(a_long_line_fits_up_to_the_overdraft)
+TEST(a_line_of_4_mib_fits)
 {
 	struct rest *rest = *state;
 
-	assert_int_equal(ask(rest, "POST", "/changes", line(6 * MIB)), 200);
+	assert_int_equal(ask(rest, "POST", "/changes", line(4 * MIB - 100)), 200);
 	assert_int_equal(ask(rest, "POST", "/changes", line(8 * MIB)), 503);
 	rest_expect_flight(rest, 0);
 }
@@ -176,6 +200,24 @@ TEST(the_youngest_of_many_stalled_clients_is_reset)
 	assert_false(ary_net_is_readable(fds[0]));
 	for (int i = 0; i < CLIENTS; i++)
 		ary_net_reset(fds[i]);
+}
+
+TEST(a_transaction_whose_lines_exceed_the_budget_is_refused)
+{
+	for (int count = 20; count <= 40; count += 20) {
+		struct ary_buf text = {0};
+
+		/* Each value takes 288,000 bytes in the log. */
+		for (int i = 0; i < count; i++) {
+			add(&text, i == 0 ? "[" : ",", 1);
+			assert_true(ary_buf_printf(
+				&text, "{\"cmd\":\"Set\",\"key\":\"k%d\",\"value_b64\":\"", i));
+			add(&text, "AQEB", 16000);
+			add(&text, "\"}", 1);
+		}
+		add(&text, "]", 1);
+		assert_int_equal(ask(*state, "POST", "/changes", text), count == 20 ? 200 : 503);
+	}
 }
 
 TEST(a_change_cannot_build_a_large_tree)

@@ -37,19 +37,3 @@ TEST(what_was_charged_beyond_the_bound_is_waited_for)
 	assert_true(ary_budget_take(&budget, 1));
 	assert_false(ary_budget_take(&budget, 1));
 }
-
-TEST(what_is_too_large_is_had_alone)
-{
-	struct ary_budget budget;
-
-	ary_budget_init(&budget, 10);
-	assert_true(ary_budget_take(&budget, 1));
-	assert_false(ary_budget_take_alone(&budget, 11));
-	assert_int_equal(ary_budget_used(&budget), 1);
-	ary_budget_give(&budget, 1);
-	assert_true(ary_budget_take_alone(&budget, 11));
-	assert_false(ary_budget_take(&budget, 1));
-	assert_false(ary_budget_take_alone(&budget, 1));
-	ary_budget_give(&budget, 11);
-	assert_int_equal(ary_budget_used(&budget), 0);
-}

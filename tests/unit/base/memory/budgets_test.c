@@ -48,6 +48,19 @@ TEST(budgets_are_those_of_the_table)
 	}
 }
 
+TEST(the_ceiling_is_below_the_limit_until_the_index_outgrows_it)
+{
+	static const uint64_t rows[][3] = {{64, 0, 54},
+					   {64, 34, 54},
+					   {64, 50, 70},
+					   {1024, 960, 1010}};
+
+	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
+		assert_int_equal(ary_budgets_resident_bytes(rows[i][0] * MIB, rows[i][1] * MIB) /
+					 MIB,
+				 rows[i][2]);
+}
+
 TEST(index_margin_and_caps_leave_room_for_the_program)
 {
 	for (uint64_t limit = 64 * MIB; limit < 65536 * MIB; limit += limit / 7) {

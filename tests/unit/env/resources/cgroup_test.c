@@ -3,7 +3,7 @@
  * cgroup v1 and v2, on a host and in a container. Swap counts as far as it is granted. A damaged
  * file never raises the limit above the host's memory. */
 /* Tier: asan */
-#include "env/cgroup.h"
+#include "env/resources/cgroup.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "env/cgroup.h"
+#include "env/resources/cgroup.h"
 
 #include <limits.h>
 #include <stdio.h>

@@ -3,8 +3,8 @@
  * process. The least limit of its group and of that group's ancestors counts.
  *
  * Threads: any. */
-#ifndef ARY_ENV_CGROUP_H
-#define ARY_ENV_CGROUP_H
+#ifndef ARY_ENV_RESOURCES_CGROUP_H
+#define ARY_ENV_RESOURCES_CGROUP_H
 
 #include <stdbool.h>
 #include <stdint.h>
