@@ -86,8 +86,8 @@ static bool put_anonymous(bool as_event, struct ary_bytes line, struct ary_buf *
 
 	if (fits) {
 		record.by = (struct ary_bytes){NULL, 0};
-		fits = ary_record_encode(&record, &anonymous, NULL) == ARY_OK &&
-		       put_line(as_event, ary_buf_view(&anonymous), &record, out);
+		fits = ary_record_encode(&record, as_event ? &anonymous : out, NULL) == ARY_OK &&
+		       (!as_event || put_line(true, ary_buf_view(&anonymous), &record, out));
 	}
 	ary_buf_release(&scratch);
 	ary_buf_release(&anonymous);

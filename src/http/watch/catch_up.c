@@ -6,6 +6,7 @@
 #include "api/changes/feed_format.h"
 #include "base/diag.h"
 #include "base/memory/memory.h"
+#include "base/memory/pressure.h"
 #include "base/number.h"
 #include "env/env.h"
 #include "http/watch/watchers_private.h"
@@ -74,6 +75,15 @@ enum importance {
 	LAST, /* needed, and the reply ends with this text */
 };
 
+/* Whether WATCHER's reply ends, and its client may read all keys: a backup, export or move. */
+static bool has_priority(const struct ary_watcher *watcher)
+{
+	const struct ary_prefixes *keys = ary_topic_keys(watcher->topic);
+
+	return !watcher->follows && watcher->until_ms == 0 &&
+	       (keys == NULL || ary_prefixes_contain(keys, ary_bytes_of("")));
+}
+
 /* Sends `watchers->text` to WATCHER. IS_WRITTEN is false if the caller failed to fill that buffer;
  * WATCHER is then destroyed instead. */
 static enum ary_sent send_text(struct ary_watchers *watchers, struct ary_watcher *watcher,
@@ -90,6 +100,7 @@ static enum ary_sent send_text(struct ary_watchers *watchers, struct ary_watcher
 	}
 	watcher->is_last = is_last;
 	frame.is_optional = importance == OPTIONAL;
+	frame.has_priority = has_priority(watcher);
 	sent = ary_watcher_send(watchers, watcher, &frame);
 	ary_watch_frame_release(&frame);
 	return sent;
@@ -245,8 +256,9 @@ enum fill_result {
 	CHUNK_LIMIT,
 	/* the feed's next item is a Reset, which this watcher does not accept (`forbids_reset`) */
 	CHUNK_RESET,
-	CHUNK_MOVED, /* another shard owns the keys now, so the chunk is not sent */
-	CHUNK_COLD,  /* the next line is not in the page cache */
+	CHUNK_MOVED,	/* another shard owns the keys now, so the chunk is not sent */
+	CHUNK_COLD,	/* the next line is not in the page cache */
+	CHUNK_DEFERRED, /* the next line must wait for memory */
 	CHUNK_FAILED,
 };
 
@@ -258,15 +270,6 @@ static bool has_room(const struct ary_watchers *watchers)
 	return ary_budget_used(flight_bytes) == 0 ||
 	       ary_budget_fits(flight_bytes, ary_min_u64(ARY_RECORD_LINE_BYTES_MAX,
 							 ary_budget_max(flight_bytes) / 4));
-}
-
-/* Whether WATCHER's reply ends, and its client may read all keys: a backup, export or move. */
-static bool has_priority(const struct ary_watcher *watcher)
-{
-	const struct ary_prefixes *keys = ary_topic_keys(watcher->topic);
-
-	return !watcher->follows && watcher->until_ms == 0 &&
-	       (keys == NULL || ary_prefixes_contain(keys, ary_bytes_of("")));
 }
 
 /* Returns WATCHER's share of the buffered bytes that `preempt` may free. */
@@ -342,11 +345,24 @@ static bool put_item(struct ary_watchers *watchers, struct ary_watcher *watcher,
 		watcher->seq = 0;
 		return put_resets(watchers, watcher);
 	}
+	size_t size = watchers->text.size;
+
+	if (!ary_changes_format_line(as_event,
+				     ary_topic_shows_author(watcher->topic, item->record->key),
+				     item->line, item->record, &watchers->text) ||
+	    !ary_buf_reserve(&watchers->text, strlen("\r\n"))) {
+		watchers->text.size = size;
+		return false;
+	}
 	if (item->record->op != ARY_OP_PART)
 		watcher->seq = item->seq;
-	return ary_changes_format_line(as_event,
-				       ary_topic_shows_author(watcher->topic, item->record->key),
-				       item->line, item->record, &watchers->text);
+	return true;
+}
+
+/* Whether a read that failed with STATUS may succeed once other requests have ended. */
+static bool awaits_memory(enum ary_status status)
+{
+	return status == ARY_NO_MEMORY && ary_pressure_applies();
 }
 
 static enum fill_result fill_chunk(struct ary_watchers *watchers, struct ary_watcher *watcher,
@@ -362,6 +378,8 @@ static enum fill_result fill_chunk(struct ary_watchers *watchers, struct ary_wat
 		    ary_monotonic_ms(ary_env_posix()) >= end_ms)
 			break;
 		enum ary_status status = ary_feed_next_cached(watcher->feed, &item, err);
+		if (awaits_memory(status))
+			return CHUNK_DEFERRED;
 		if (status != ARY_OK)
 			return status == ARY_WOULD_BLOCK ? CHUNK_COLD : CHUNK_FAILED;
 		if (item.kind == ARY_FEED_RESET && watcher->forbids_reset && !watcher->may_reset)
@@ -369,11 +387,12 @@ static enum fill_result fill_chunk(struct ary_watchers *watchers, struct ary_wat
 		switch (item.kind) {
 		case ARY_FEED_LINE:
 		case ARY_FEED_RESET:
-			if (!put_item(watchers, watcher, &item)) {
-				(void)ary_fail(err, ARY_NO_MEMORY, "no memory for a change");
-				return CHUNK_FAILED;
-			}
-			break;
+			if (put_item(watchers, watcher, &item))
+				break;
+			status = ary_fail(err, ARY_NO_MEMORY, "no memory for a change");
+			return awaits_memory(status) && ary_feed_put_back(watcher->feed, &item)
+				       ? CHUNK_DEFERRED
+				       : CHUNK_FAILED;
 		case ARY_FEED_MARK:
 			watcher->seq = item.seq;
 			return CHUNK_MARK;
@@ -499,6 +518,11 @@ static void read_next(struct ary_watchers *watchers, struct ary_watcher *watcher
 	case CHUNK_COLD:
 		fetch_next(watchers, watcher);
 		break;
+	case CHUNK_DEFERRED:
+		cool_down(watchers, watcher);
+		if (send_text(watchers, watcher, true, NEEDED) == ARY_SENT_ALL)
+			read_later(watchers, watcher);
+		break;
 	case CHUNK_FAILED:
 		cut_off(watchers, watcher, &err);
 		break;
@@ -539,7 +563,7 @@ void ary_watcher_on_fetched(struct ary_watchers *watchers, struct ary_watcher *w
 	bool is_waiting = watcher->state == ARY_WATCHER_FETCHING;
 
 	watcher->fetch = NULL;
-	if (result->status != ARY_OK) {
+	if (result->status != ARY_OK && !awaits_memory(result->status)) {
 		cut_off(watchers, watcher, result);
 		return;
 	}

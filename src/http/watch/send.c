@@ -78,7 +78,9 @@ static bool make_chunk(struct ary_watchers *watchers, struct ary_watch_frame *fr
 
 	if (frame->chunk != NULL)
 		return true;
-	if (!ary_charge_take(flight_bytes, bytes))
+	if (frame->has_priority)
+		ary_budget_charge(flight_bytes, bytes);
+	else if (!ary_charge_take(flight_bytes, bytes))
 		return false;
 	chunk = ary_try_alloc(sizeof(*chunk));
 	if (chunk == NULL) {

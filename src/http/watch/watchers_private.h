@@ -159,6 +159,7 @@ struct ary_watch_frame {
 	struct ary_bytes bytes; /* the part of `text` to send */
 	struct ary_watch_chunk *chunk;
 	bool is_optional; /* the frame may be left out for a watcher whose socket is already full */
+	bool has_priority; /* the budget had room before the read, and cannot refuse now */
 };
 
 enum ary_sent {

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "store/feed/feed.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
 
 #include "base/alloc.h"
@@ -10,6 +9,7 @@
 #include "store/core/log_cursor.h"
 #include "store/core/scan_prefixes.h"
 #include "store/core/state.h"
+#include "store/feed/feed_large.h"
 #include "store/feed/part_pins.h"
 #include "store/placement/placement.h"
 
@@ -45,19 +45,6 @@ enum feed_pass {
 	PASS_INITIAL_DUE,
 };
 
-/* A large value whose parts are being emitted, before its Set. */
-struct feed_large {
-	struct ary_upload *upload;	 /* of a current value; holds a reference, or is NULL */
-	struct ary_pinned_value *pinned; /* of a replaced value; owned, or NULL */
-	uint64_t part;			 /* number of the next part */
-	bool is_fetched;		 /* `line` and `record` already have the next part */
-	struct ary_record_large large;
-	struct ary_buf set;  /* the line of the Set */
-	struct ary_buf line; /* the log line of the part that the feed emitted last */
-	struct ary_buf scratch;
-	struct ary_record record; /* the line emitted last, decoded */
-};
-
 struct ary_feed {
 	struct ary_store *store;
 	struct ary_bytes prefix;
@@ -82,7 +69,7 @@ struct ary_feed {
 	bool is_marked; /* nothing was emitted since a MARK at `seq` */
 	struct ary_log_cursor cursor;
 	struct ary_part_pins pins; /* started only in a PASS_FULL */
-	struct feed_large large;
+	struct ary_feed_large large;
 };
 
 struct ary_feed *ary_feed_open(struct ary_store *store, uint64_t after, struct ary_bytes prefix,
@@ -122,47 +109,33 @@ static void unpin(struct ary_feed *feed)
 		feed->pass = PASS_NONE;
 }
 
-static bool has_value(const struct feed_large *large)
-{
-	return large->upload != NULL || large->pinned != NULL;
-}
-
-static void end_large(struct feed_large *large)
-{
-	if (large->upload != NULL)
-		ary_parts_unref(large->upload);
-	ary_pinned_value_destroy(large->pinned);
-	large->upload = NULL;
-	large->pinned = NULL;
-	large->is_fetched = false;
-}
-
-static void release_large(struct feed_large *large)
-{
-	large->is_fetched = false;
-	ary_buf_release(&large->line);
-	ary_buf_release(&large->scratch);
-	if (!has_value(large))
-		ary_buf_release(&large->set);
-}
-
 void ary_feed_suspend(struct ary_feed *feed)
 {
 	unpin(feed);
-	release_large(&feed->large);
+	ary_feed_large_free_buffers(&feed->large);
 }
 
 void ary_feed_free_buffers(struct ary_feed *feed)
 {
 	ary_log_cursor_free_buffers(&feed->cursor);
-	release_large(&feed->large);
+	ary_feed_large_free_buffers(&feed->large);
+}
+
+bool ary_feed_put_back(struct ary_feed *feed, const struct ary_feed_item *item)
+{
+	if (item->kind != ARY_FEED_LINE || item->record != &feed->cursor.record)
+		return false;
+	feed->seq = item->seq - 1;
+	ary_log_cursor_put_back(&feed->cursor);
+	ary_feed_free_buffers(feed);
+	return true;
 }
 
 void ary_feed_close(struct ary_feed *feed)
 {
 	if (feed == NULL)
 		return;
-	end_large(&feed->large);
+	ary_feed_large_end(&feed->large);
 	ary_feed_suspend(feed);
 	free(feed);
 }
@@ -219,7 +192,7 @@ static void check_takeovers(struct ary_feed *feed, struct ary_feed_item *out)
 		return;
 	}
 	*out = (struct ary_feed_item){.kind = ARY_FEED_PAUSE};
-	end_large(&feed->large);
+	ary_feed_large_end(&feed->large);
 	reset(feed, out);
 }
 
@@ -393,7 +366,7 @@ static bool is_wanted(const struct ary_feed *feed, const struct ary_record *reco
 static enum ary_status begin_large(struct ary_feed *feed, struct ary_bytes line,
 				   struct ary_error *err)
 {
-	struct feed_large *large = &feed->large;
+	struct ary_feed_large *large = &feed->large;
 	const struct ary_record *record = &feed->cursor.record;
 	large->set.size = 0;
 	if (!ary_buf_append(&large->set, line))
@@ -405,34 +378,6 @@ static enum ary_status begin_large(struct ary_feed *feed, struct ary_bytes line,
 		feed->is_exact = false;
 	ary_part_pins_narrow(&feed->pins, record->seq, feed->end_seq);
 	return ARY_OK;
-}
-
-/* Reads the next part of LARGE into its `line` and `record`. */
-static enum ary_status read_part(struct feed_large *large, bool may_block, struct ary_error *err)
-{
-	struct ary_location location;
-	struct ary_segment *segment;
-	struct ary_record *record = &large->record;
-	/* This cannot normally fail: all parts exist as long as the feed holds the value. */
-	if (large->pinned != NULL
-		    ? !ary_pinned_value_open(large->pinned, large->part, &location, &segment)
-		    : !ary_parts_open(large->upload, large->part, &location, &segment))
-		return ary_fail(err, ARY_CORRUPT, "part %" PRIu64 " of a value is missing",
-				large->part);
-	enum ary_status status =
-		ary_store_read_line(segment, &location, may_block, &large->line, err);
-	if (status == ARY_OK)
-		status = ary_record_decode_head(ary_buf_view(&large->line), &large->scratch, record,
-						err);
-	if (status == ARY_OK &&
-	    (record->op != ARY_OP_PART || record->upload != large->large.upload ||
-	     record->part != large->part))
-		status = ary_fail(err, ARY_CORRUPT, "the line is not the part that it should be");
-	if (status != ARY_OK)
-		status = ary_error_wrap(err, status, "%" PRIu64 ".log, offset %" PRIu64,
-					ary_segment_number(segment), location.offset);
-	ary_segment_unref(segment);
-	return status;
 }
 
 /* Emits LINE, whose decoded form is RECORD. */
@@ -452,11 +397,13 @@ static void emit_line(struct ary_feed *feed, struct ary_bytes line, const struct
 static enum ary_status next_of_large(struct ary_feed *feed, struct ary_feed_item *out,
 				     struct ary_error *err)
 {
-	struct feed_large *large = &feed->large;
+	struct ary_feed_large *large = &feed->large;
 	enum ary_status status;
 	if (large->part < large->large.count) {
-		status = large->is_fetched ? ARY_OK
-					   : read_part(large, !feed->cursor.is_cached_only, err);
+		status = large->is_fetched
+				 ? ARY_OK
+				 : ary_feed_large_read_part(large, !feed->cursor.is_cached_only,
+							    err);
 		if (status != ARY_OK)
 			return status;
 		large->is_fetched = false;
@@ -468,7 +415,7 @@ static enum ary_status next_of_large(struct ary_feed *feed, struct ary_feed_item
 					err);
 	if (status != ARY_OK)
 		return status;
-	end_large(large);
+	ary_feed_large_end(large);
 	feed->seq = large->record.seq;
 	emit_line(feed, ary_buf_view(&large->set), &large->record, out);
 	return ARY_OK;
@@ -485,7 +432,7 @@ static enum ary_status handle_line(struct ary_feed *feed, struct ary_bytes line,
 	bool is_emitted = !is_flag && is_wanted(feed, record);
 	if (is_emitted && record->large.count > 0 && feed->with_parts) {
 		enum ary_status status = begin_large(feed, line, err);
-		if (status != ARY_OK || has_value(&feed->large))
+		if (status != ARY_OK || ary_feed_large_has_value(&feed->large))
 			return status;
 		is_emitted = false;
 	}
@@ -530,7 +477,7 @@ static enum ary_status read_line(struct ary_feed *feed, struct ary_feed_item *ou
 static enum ary_status step(struct ary_feed *feed, struct ary_feed_item *out, size_t *bytes,
 			    struct ary_error *err)
 {
-	if (has_value(&feed->large))
+	if (ary_feed_large_has_value(&feed->large))
 		return next_of_large(feed, out, err);
 	if (feed->pass == PASS_NONE || feed->pass == PASS_FULL_DUE ||
 	    feed->pass == PASS_INITIAL_DUE)
@@ -587,11 +534,11 @@ enum ary_status ary_feed_next_cached(struct ary_feed *feed, struct ary_feed_item
 
 enum ary_status ary_feed_fetch(struct ary_feed *feed, struct ary_error *err)
 {
-	struct feed_large *large = &feed->large;
+	struct ary_feed_large *large = &feed->large;
 	feed->cursor.is_cached_only = false;
-	enum ary_status status = has_value(large)
-					 ? read_part(large, true, err)
+	enum ary_status status = ary_feed_large_has_value(large)
+					 ? ary_feed_large_read_part(large, true, err)
 					 : ary_log_cursor_peek(&feed->cursor, feed->seq, err);
-	large->is_fetched = has_value(large) && status == ARY_OK;
+	large->is_fetched = ary_feed_large_has_value(large) && status == ARY_OK;
 	return status == ARY_OK ? ARY_OK : fail_read(feed, status, err);
 }

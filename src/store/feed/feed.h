@@ -76,6 +76,10 @@ void ary_feed_set_filter(struct ary_feed *feed, const struct ary_prefixes *filte
  * Threads: any. */
 bool ary_feed_has_all_after(struct ary_store *store, uint64_t after, struct ary_bytes prefix);
 
+/* Takes back ITEM, which FEED has just returned, and frees its buffers. False, and nothing happens,
+ * unless ITEM is a change without emitted parts. */
+bool ary_feed_put_back(struct ary_feed *feed, const struct ary_feed_item *item);
+
 /* Frees FEED (NULL is fine). */
 void ary_feed_close(struct ary_feed *feed);
 

@@ -117,6 +117,23 @@ TEST(new_reader_gets_what_exists)
 	expect(0, "", "+a=2 +ab=3 mark ");
 }
 
+TEST(a_change_that_is_put_back_comes_again)
+{
+	uint64_t first = store_test_set(&store, "a", "1");
+	store_test_set(&store, "b", "1");
+	store_test_set(&store, "c", "1");
+	for (uint64_t after = 0; after <= first; after += first) {
+		struct ary_feed *feed = open_feed(after, "");
+		struct ary_feed_item item = next(feed);
+
+		assert_true(ary_feed_put_back(feed, &item));
+		expect_all(feed, after == 0 ? "+a=1 +b=1 +c=1 mark " : "+b=1 +c=1 mark ");
+		item = next(feed);
+		assert_false(ary_feed_put_back(feed, &item));
+		ary_feed_close(feed);
+	}
+}
+
 TEST(reader_goes_on_where_it_was)
 {
 	store_test_set(&store, "a", "1");
