@@ -116,9 +116,10 @@ static void stop_daemon(struct ary_loop *loop)
 
 /* ---- The thread ---- */
 
+/* A negative time means never. As an unsigned number, it is later than all others. */
 static int64_t sooner(int64_t a_ms, int64_t b_ms)
 {
-	return a_ms < 0 || (b_ms >= 0 && b_ms < a_ms) ? b_ms : a_ms;
+	return (uint64_t)b_ms < (uint64_t)a_ms ? b_ms : a_ms;
 }
 
 /* Returns how many milliseconds the loop may sleep until its next timer. */
@@ -126,16 +127,19 @@ static int wait_ms(struct ary_loop *loop)
 {
 	MHD_UNSIGNED_LONG_LONG library_ms;
 	uint64_t now_ms = loop->exchanges.now_ms;
-	int64_t least_ms = sooner(ary_deadlines_wait_ms(&loop->exchanges.deadlines, now_ms),
-				  ary_listener_wait_ms(&loop->listener, now_ms));
+	int64_t least_ms = (int64_t)(loop->fit_ms - now_ms);
 
-	least_ms = sooner(least_ms, ary_loop_slots_wait_ms(&loop->exchanges.slots, now_ms));
-	least_ms = sooner(least_ms, (int64_t)(loop->fit_ms - now_ms));
-	least_ms = sooner(least_ms, ary_waiters_check_ms(&loop->exchanges.waiters, now_ms));
 	if (MHD_get_timeout(loop->daemon, &library_ms) == MHD_YES) {
 		library_ms = ary_waiters_wait_ms(&loop->exchanges.waiters, library_ms);
+		/* This is usual in the middle of a request, and no timer can be sooner. */
+		if (library_ms == 0)
+			return 0;
 		least_ms = sooner(least_ms, library_ms < INT_MAX ? (int64_t)library_ms : INT_MAX);
 	}
+	least_ms = sooner(least_ms, ary_deadlines_wait_ms(&loop->exchanges.deadlines, now_ms));
+	least_ms = sooner(least_ms, ary_listener_wait_ms(&loop->listener, now_ms));
+	least_ms = sooner(least_ms, ary_loop_slots_wait_ms(&loop->exchanges.slots, now_ms));
+	least_ms = sooner(least_ms, ary_waiters_check_ms(&loop->exchanges.waiters, now_ms));
 	return least_ms < INT_MAX ? (int)least_ms : INT_MAX;
 }
 

@@ -17,9 +17,15 @@ bool ary_host_is_valid(struct ary_bytes host)
 	bool has_port = false;
 	size_t i = 0;
 
-	/* Fast path: skip the leading characters of a host name. Usually only a port follows. */
+	/* Fast path: skip a host name and its port. Usually nothing follows. */
 	while (i < host.size && ary_byte_is(host.data[i], ARY_BYTE_HOST))
 		i++;
+	if (i < host.size && host.data[i] == ':') {
+		has_port = true;
+		i++;
+		while (i < host.size && ary_byte_is_digit(host.data[i]))
+			i++;
+	}
 	for (; i < host.size; i++) {
 		uint8_t byte = host.data[i];
 

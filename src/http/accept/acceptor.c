@@ -32,7 +32,7 @@ struct inbox {
 struct ary_acceptor {
 	int listen_fd;
 	_Atomic uint64_t given_backlog_ms;
-	struct ary_budget room;
+	struct ary_budget room;	       /* follows no cap */
 	const struct ary_slots *slots; /* NULL: only `room` limits the connections */
 	unsigned count;
 	struct inbox inboxes[];
@@ -90,7 +90,7 @@ void ary_acceptor_set_wake(struct ary_acceptor *acceptor, unsigned loop, struct 
 
 bool ary_acceptor_has_room(const struct ary_acceptor *acceptor)
 {
-	return ary_budget_fits(&acceptor->room, 1);
+	return ary_budget_used(&acceptor->room) < acceptor->room.max;
 }
 
 bool ary_acceptor_is_empty(const struct ary_acceptor *acceptor)
