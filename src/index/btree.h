@@ -70,6 +70,9 @@ void ary_tree_insert_next(struct ary_tree *tree, struct ary_tree_hint *hint, siz
  * Overwrites ITEMS. The arena must have room for all nodes. */
 void ary_tree_build(struct ary_tree *tree, struct ary_sort_item *items, size_t count);
 
+/* An upper bound for the arena units that ary_tree_build needs for KEYS keys. */
+uint64_t ary_tree_build_units(const struct ary_tree *tree, uint64_t keys);
+
 /* Removes HANDLE, which must be in the tree. Its entry must still exist. */
 void ary_tree_remove(struct ary_tree *tree, uint32_t handle);
 

@@ -65,8 +65,7 @@ static uint64_t node_count(uint64_t items, bool leaves)
 	return (items + each - 1) / each;
 }
 
-/* An upper bound for the arena units that a tree of KEYS keys needs. */
-static uint64_t build_units(const struct ary_tree *tree, uint64_t keys)
+uint64_t ary_tree_build_units(const struct ary_tree *tree, uint64_t keys)
 {
 	uint64_t nodes = node_count(keys, true);
 	uint64_t inner = 0;
@@ -178,15 +177,9 @@ void ary_index_bulk_begin(struct ary_index *index, uint64_t keys_expected)
 	ary_index_expect_keys(index, ary_min_u64(keys_expected, keys_max));
 }
 
-uint64_t ary_index_bulk_bytes(struct ary_index *index)
+bool ary_index_is_near_limit(const struct ary_index *index)
 {
-	return ary_index_memory_bytes(index) + ary_expiry_queue_memory_bytes(&index->expiry_queue) +
-	       build_units(&index->tree, ary_index_count(index)) * ARY_ARENA_UNIT_BYTES;
-}
-
-bool ary_index_is_near_limit(struct ary_index *index)
-{
-	return ary_index_bulk_bytes(index) + ary_index_count(index) * sizeof(struct ary_sort_item) >
+	return ary_index_usage(index).held_bytes + index->count * sizeof(struct ary_sort_item) >
 	       ary_budgets_keys_bytes(ary_memory_limit());
 }
 
@@ -255,7 +248,7 @@ static bool build_tree(struct ary_index *index)
 {
 	size_t count = ary_index_count(index);
 
-	if (!ary_arena_ensure(&index->arena, build_units(&index->tree, count)))
+	if (!ary_arena_ensure(&index->arena, ary_tree_build_units(&index->tree, count)))
 		return false;
 	if (!index->gather.whole && !collect(index, count))
 		return false;

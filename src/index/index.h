@@ -87,10 +87,6 @@ ARY_MUST_CHECK enum ary_status ary_index_bulk_end(struct ary_index *index);
  * this after each series of changes, before ary_index_reclaim. */
 void ary_index_bulk_fit(struct ary_index *index);
 
-/* The memory that INDEX and its expiry queue would hold if the bulk load ended now.
- * Threads: any. */
-uint64_t ary_index_bulk_bytes(struct ary_index *index);
-
 /* Whether KEY exists. If so, copies its entry to *OUT. */
 bool ary_index_get(struct ary_index *index, struct ary_bytes key, struct ary_entry *out);
 
@@ -140,7 +136,8 @@ void ary_index_reclaim(struct ary_index *index);
  * nothing. */
 void ary_index_confine(struct ary_index *index, uint64_t held_bytes_max, uint64_t gap_bytes_max);
 
-/* The resident memory of an index, with its expiry queue. */
+/* The resident memory of an index, with its expiry queue. During a bulk load, this includes the
+ * tree that is still to be built. */
 struct ary_index_usage {
 	uint64_t held_bytes;
 	/* Without the gaps, which new keys can use. If a confined index is far over its limit, so
@@ -163,7 +160,8 @@ bool ary_index_swap_referenced(struct ary_index *index, struct ary_bytes key, bo
 
 uint64_t ary_index_count(struct ary_index *index);
 
-/* The memory that INDEX holds, in bytes. Includes the keys, but not the expiry queue. */
+/* The bytes that INDEX has allocated, resident or not, for statistics. Includes the keys, but not
+ * the expiry queue. Threads: any. */
 uint64_t ary_index_memory_bytes(struct ary_index *index);
 
 /* The visitor of ary_index_scan; KEY is borrowed until it returns. The only index functions that it

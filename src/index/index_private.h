@@ -143,9 +143,9 @@ void ary_index_read(struct ary_index *index, uint32_t handle, struct ary_bytes k
  * on meanwhile. False: out of memory, nothing changed. */
 ARY_MUST_CHECK bool ary_index_ensure_slot(struct ary_index *index, struct ary_stripe *stripe);
 
-/* Whether INDEX would be full (base/memory/budgets.h) with another tree and the sort of a bulk
- * load. From then on, it saves memory instead of time. */
-bool ary_index_is_near_limit(struct ary_index *index);
+/* Whether INDEX would be full (base/memory/budgets.h) with 16 more bytes a key, as the sort of a
+ * bulk load takes. From then on, it saves memory instead of time. */
+bool ary_index_is_near_limit(const struct ary_index *index);
 
 /* Presizes the empty stripes for KEYS keys in total. Best effort: stops if memory runs out. */
 void ary_index_expect_keys(struct ary_index *index, uint64_t keys);

@@ -206,8 +206,9 @@ struct ary_index_usage ary_index_usage(const struct ary_index *index)
 {
 	const struct ary_arena *arena = &index->arena;
 	uint64_t gap_units = ary_arena_gap_units(arena);
+	uint64_t tree_units = index->bulk ? ary_tree_build_units(&index->tree, index->count) : 0;
 	uint64_t needed = sizeof(*index) + index->stripe_bytes +
-			  arena->live_units * ARY_ARENA_UNIT_BYTES +
+			  (arena->live_units + tree_units) * ARY_ARENA_UNIT_BYTES +
 			  (uint64_t)index->expiry_queue.count * ARY_EXPIRY_TIMER_BYTES;
 	uint64_t held = needed + gap_units * ARY_ARENA_UNIT_BYTES;
 
@@ -221,13 +222,12 @@ struct ary_index_usage ary_index_usage(const struct ary_index *index)
 
 /* An index whose keys alone exceed the limit may have gaps in proportion. A bulk load must leave
  * room for its tree, whose nodes may not fit into the gaps. */
-static bool is_cramped(struct ary_index *index)
+static bool is_cramped(const struct ary_index *index)
 {
 	uint64_t gap_units = ary_arena_gap_units(&index->arena);
 
 	return gap_units > index->arena.gap_units_max && gap_units > index->arena.live_units / 64 &&
-	       (index->bulk ? ary_index_bulk_bytes(index) : ary_index_usage(index).held_bytes) >
-		       index->held_bytes_max;
+	       ary_index_usage(index).held_bytes > index->held_bytes_max;
 }
 
 void ary_index_reclaim(struct ary_index *index)

@@ -20,8 +20,8 @@ static uint64_t limit_for(uint64_t index_bytes)
 void ary_forecast_check(struct ary_forecast *forecast, uint64_t done_bytes, uint64_t total_bytes)
 {
 	uint64_t limit_bytes = ary_memory_limit();
-	uint64_t index_bytes = ary_index_bulk_bytes(forecast->store->index) +
-			       atomic_load(&forecast->store->parts.memory_bytes);
+	uint64_t index_bytes = atomic_load(&forecast->loader->index_bytes) +
+			       atomic_load(&forecast->loader->store->parts.memory_bytes);
 	/* A full index is no reason to warn. Halfway from there to the limit is early enough. */
 	if (limit_bytes == 0 || forecast->has_warned ||
 	    index_bytes <= ary_budgets_keys_bytes(limit_bytes) / 2 + limit_bytes / 2)
@@ -40,7 +40,7 @@ void ary_forecast_check(struct ary_forecast *forecast, uint64_t done_bytes, uint
 void ary_forecast_progress(void *context, uint64_t done_bytes, uint64_t total_bytes)
 {
 	struct ary_forecast *forecast = context;
-	const struct ary_store_options *options = &forecast->store->options;
+	const struct ary_store_options *options = &forecast->loader->store->options;
 	ary_forecast_check(forecast, done_bytes, total_bytes);
 	if (options->progress != NULL)
 		options->progress(options->progress_context, done_bytes, total_bytes);

@@ -7,10 +7,10 @@
 #ifndef ARY_STORE_RECOVERY_FORECAST_H
 #define ARY_STORE_RECOVERY_FORECAST_H
 
-#include "store/core/state.h"
+#include "store/recovery/loader.h"
 
 struct ary_forecast {
-	struct ary_store *store; /* its index is in a bulk load */
+	struct ary_loader *loader;
 	bool has_warned;
 };
 

@@ -71,8 +71,9 @@ static enum ary_status put_batch(struct ary_store *store, const struct ary_load_
 }
 
 /* Applies the changes of CHUNK to the index, and empties CHUNK. */
-static enum ary_status apply(struct ary_store *store, struct ary_load_chunk *chunk)
+static enum ary_status apply(struct ary_loader *loader, struct ary_load_chunk *chunk)
 {
+	struct ary_store *store = loader->store;
 	enum ary_status status = ARY_OK;
 	size_t done = 1;
 	for (size_t i = 0; status == ARY_OK && i < chunk->count; i += done) {
@@ -84,6 +85,7 @@ static enum ary_status apply(struct ary_store *store, struct ary_load_chunk *chu
 	}
 	ary_index_bulk_fit(store->index);
 	ary_index_reclaim(store->index);
+	atomic_store(&loader->index_bytes, ary_index_usage(store->index).held_bytes);
 	chunk->count = 0;
 	chunk->keys.size = 0;
 	return status;
@@ -102,7 +104,7 @@ static void run(void *context)
 		enum ary_status status = loader->status;
 		ary_mutex_unlock(&loader->lock);
 		if (status == ARY_OK)
-			status = apply(loader->store, chunk);
+			status = apply(loader, chunk);
 		ary_mutex_lock(&loader->lock);
 		loader->status = status;
 		loader->applied++;
@@ -151,7 +153,7 @@ static enum ary_status publish(struct ary_loader *loader, uint64_t left_max, uin
 static enum ary_status submit_chunk(struct ary_loader *loader, struct ary_load_chunk *chunk)
 {
 	if (!loader->threaded)
-		return apply(loader->store, chunk);
+		return apply(loader, chunk);
 	loader->filled++;
 	if (loader->filled % WAKE_CHUNKS != 0)
 		return ARY_OK;
@@ -193,7 +195,7 @@ enum ary_status ary_loader_drain(struct ary_loader *loader)
 	if (loader->chunks == NULL)
 		return ARY_OK;
 	if (!loader->threaded)
-		return apply(loader->store, filling(loader));
+		return apply(loader, filling(loader));
 	loader->filled++;
 	return publish(loader, 0, 0);
 }

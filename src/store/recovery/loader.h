@@ -21,6 +21,7 @@ struct ary_loader {
 	struct ary_load_chunk *chunks; /* a ring buffer; may be NULL until the first change */
 	/* how many chunks have been filled so far; also the number of the chunk being filled */
 	uint64_t filled;
+	_Atomic uint64_t index_bytes; /* what the index held after the last applied chunk */
 	struct ary_thread thread;
 	/* Used only if `threaded`: */
 	struct ary_mutex lock;

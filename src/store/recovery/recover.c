@@ -569,7 +569,7 @@ static enum ary_status check_replicated(struct ary_store *store, struct ary_erro
 
 enum ary_status ary_recover(struct ary_store *store, struct ary_error *err)
 {
-	struct recovery recovery = {.store = store, .forecast.store = store};
+	struct recovery recovery = {.store = store, .forecast.loader = &recovery.loader};
 	enum ary_status status = ary_inventory_load(store->dir, &recovery.inventory, err);
 	if (status != ARY_OK)
 		return status;

@@ -368,7 +368,7 @@ static void put_number(struct ary_index *index, uint64_t number)
 /* The gaps are within the limit, but only without the tree. */
 TEST(a_confined_load_closes_gaps_to_make_room_for_the_tree)
 {
-	enum { KEYS = 250000, GAP_BYTES = 512 << 10 };
+	enum { KEYS = 250000, TREE_BYTES = 7 * KEYS, GAP_BYTES = 512 << 10 };
 	struct ary_hash_secret secret = fixed_secret();
 	struct ary_index *index = ary_index_create(&secret);
 	struct ary_entry old;
@@ -376,7 +376,7 @@ TEST(a_confined_load_closes_gaps_to_make_room_for_the_tree)
 	ary_index_bulk_begin(index, KEYS);
 	for (uint64_t i = 0; i < KEYS; i++)
 		put_number(index, i);
-	uint64_t bytes_max = ary_index_usage(index).held_bytes + GAP_BYTES;
+	uint64_t bytes_max = ary_index_usage(index).held_bytes - TREE_BYTES + GAP_BYTES;
 
 	ary_index_confine(index, bytes_max, GAP_BYTES);
 	for (uint64_t i = 0; i < KEYS; i += 5) {
