@@ -506,6 +506,26 @@ struct ary_upload *ary_parts_hold_new(struct ary_store *store, struct ary_upload
 	return upload;
 }
 
+/* Takes the upload at *LINK out of recovery's list, and releases it. */
+static void release_held(struct ary_upload **link)
+{
+	struct ary_upload *upload = *link;
+	*link = upload->due_next;
+	upload->due_next = NULL;
+	ary_parts_unref_now(upload);
+}
+
+void ary_parts_drop_retired_held(struct ary_upload **held, uint64_t seq)
+{
+	while (*held != NULL) {
+		struct ary_upload *upload = *held;
+		if (upload->large.count > 0 && !upload->is_current && upload->by_set.number <= seq)
+			release_held(held);
+		else
+			held = &upload->due_next;
+	}
+}
+
 void ary_parts_abort_held(struct ary_upload **held, uint64_t first, uint64_t last)
 {
 	struct ary_upload **at = held;
@@ -521,9 +541,7 @@ void ary_parts_abort_held(struct ary_upload **held, uint64_t first, uint64_t las
 			at = &upload->due_next;
 			continue;
 		}
-		*at = upload->due_next;
-		upload->due_next = NULL;
-		ary_parts_unref_now(upload);
+		release_held(at);
 		if (is_single)
 			return;
 	}

@@ -206,6 +206,10 @@ struct ary_upload *ary_parts_hold_new(struct ary_store *store, struct ary_upload
  * parts have seqs from FIRST to LAST, because they will never get a Set. */
 void ary_parts_abort_held(struct ary_upload **held, uint64_t first, uint64_t last);
 
+/* Releases the uploads in HELD whose Sets have a seq up to SEQ, and were replaced or removed. The
+ * replay must have passed SEQ, so that no part of them follows. */
+void ary_parts_drop_retired_held(struct ary_upload **held, uint64_t seq);
+
 /* Releases the uploads in recovery's list HELD, so that only the parts of current values stay live.
  * In a replicated store, uploads without a Set stay in HELD, because the leader may continue them.
  * CORRUPT: a current value lacks a part. */

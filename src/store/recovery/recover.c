@@ -357,17 +357,22 @@ static enum ary_status replay(struct recovery *recovery, struct ary_error *err)
 	struct ary_store *store = recovery->store;
 	struct ary_log_reader *reader = &recovery->reader;
 	struct ary_snapshot *snapshot = &recovery->snapshot;
+	struct ary_lookahead *ahead = &recovery->forecast.ahead;
 	uint64_t keys = snapshot->head.keys +
 			(recovery->inventory.bytes - snapshot->bytes) / LINE_BYTES_EXPECTED;
 	enum ary_status status = ARY_OK;
 	ary_index_bulk_begin(store->index, ary_min_u64(keys, KEYS_EXPECTED_MAX));
 	ary_loader_start(&recovery->loader, store, reader->total_bytes >= THREAD_BYTES_MIN);
+	ary_lookahead_init(ahead, reader, &recovery->loader, &recovery->uploads);
 	if (snapshot->file != NULL)
 		status = ary_snapshot_load(store, snapshot, reader, &recovery->loader,
 					   &recovery->uploads, err);
 	recovery->last_ms = atomic_load(&store->last_ms);
 	if (status == ARY_OK)
 		status = ary_log_reader_read_all(reader, err);
+	uint64_t seq = recovery->uncommitted ? recovery->commit_seq : reader->validator.seq_last;
+	if (status == ARY_OK)
+		status = ary_lookahead_check(ahead, seq, err);
 	ary_loader_stop(&recovery->loader);
 	ary_segment_table_recount(&store->segments);
 	ary_log_reader_release(reader);
@@ -569,7 +574,7 @@ static enum ary_status check_replicated(struct ary_store *store, struct ary_erro
 
 enum ary_status ary_recover(struct ary_store *store, struct ary_error *err)
 {
-	struct recovery recovery = {.store = store, .forecast.loader = &recovery.loader};
+	struct recovery recovery = {.store = store};
 	enum ary_status status = ary_inventory_load(store->dir, &recovery.inventory, err);
 	if (status != ARY_OK)
 		return status;
