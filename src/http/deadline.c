@@ -74,17 +74,19 @@ static int64_t rest_ms(uint64_t at_ms, uint64_t now_ms)
 
 int64_t ary_deadlines_wait_ms(const struct ary_deadlines *deadlines, uint64_t now_ms)
 {
-	int64_t wait_ms = -1;
+	uint64_t at_ms = UINT64_MAX;
 
 	for (int kind = 0; kind < ARY_DEADLINE_KINDS; kind++) {
 		const struct ary_deadline *first = TAILQ_FIRST(&deadlines->queues[kind].list);
 
-		if (first != NULL && (wait_ms < 0 || rest_ms(first->at_ms, now_ms) < wait_ms))
-			wait_ms = rest_ms(first->at_ms, now_ms);
+		if (first != NULL && first->at_ms < at_ms)
+			at_ms = first->at_ms;
 	}
-	if (has_waiting(deadlines) && rest_ms(next_check_ms(deadlines), now_ms) < wait_ms)
-		wait_ms = rest_ms(next_check_ms(deadlines), now_ms);
-	return wait_ms;
+	if (at_ms == UINT64_MAX)
+		return -1;
+	if (has_waiting(deadlines) && next_check_ms(deadlines) < at_ms)
+		at_ms = next_check_ms(deadlines);
+	return rest_ms(at_ms, now_ms);
 }
 
 bool ary_deadlines_abort_bodies(struct ary_deadlines *deadlines)

@@ -244,15 +244,15 @@ static struct ary_record record_of(const struct ary_append *append, const struct
 		return (struct ary_record){.op = ARY_OP_RM, .key = write->key, .by = write->by};
 	if (write->op == ARY_WRITE_PART)
 		return (struct ary_record){.op = ARY_OP_PART, .value = write->value};
-	struct ary_record record = {
+	struct ary_attributes attributes = write->attributes;
+	attributes.expires_ms = expires_ms(write, append->time_ms);
+	return (struct ary_record){
 		.op = ARY_OP_SET,
 		.key = write->key,
 		.value = write->value,
-		.attributes = write->attributes,
+		.attributes = attributes,
 		.by = write->by,
 	};
-	record.attributes.expires_ms = expires_ms(write, append->time_ms);
-	return record;
 }
 
 static enum ary_status append_record(struct ary_store *store, struct ary_append *append,
