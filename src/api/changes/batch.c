@@ -23,8 +23,10 @@
 #include "base/hash.h"
 #include "base/memory/charge.h"
 #include "base/memory/memory.h"
+#include "base/memory/pressure.h"
 #include "base/number.h"
 #include "change/array.h"
+#include "env/pages.h"
 #include "log/json_string.h"
 
 enum {
@@ -422,6 +424,10 @@ enum ary_step ary_batch_begin(struct ary_api *api, struct ary_call *call)
 		return step;
 	if (!ary_buf_reserve(&batch->scratch, call->body.size))
 		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
+	/* `scratch` fills in charged steps, each after jansson has freed as much. Until then,
+	 * jansson needs the room. */
+	if (call->body.size > ARY_PRESSURE_BLOCK_BYTES && ary_pressure_applies())
+		ary_pages_discard(batch->scratch.data, batch->scratch.capacity);
 	parse_step(call);
 	return call->response.status != 0 ? ARY_STEP_RESPOND : ARY_STEP_PARK;
 }

@@ -11,11 +11,11 @@ static const uint64_t SMALL_BYTES = 64 * MIB;
 /* The floors, and the program with its stacks and its tables in the kernel. */
 static const uint64_t FIXED_BYTES = 28 * MIB;
 /* The kernel's memory for the process, and the code that runs. */
-static const uint64_t SYSTEM_BYTES = 4 * MIB;
+static const uint64_t SYSTEM_BYTES = 3 * MIB;
 /* The lines of the largest transaction. */
 static const uint64_t COMMIT_BYTES = 5 * MIB + 512 * KIB;
 /* The program's own heap, and one largest request. */
-static const uint64_t WORK_BYTES = 20 * MIB;
+static const uint64_t WORK_BYTES = 21 * MIB;
 
 enum {
 	/* Keys also leave this fraction of the limit: for the margin, for larger buffers in a large

@@ -48,6 +48,7 @@
 #include <inttypes.h>
 
 #include "base/diag.h"
+#include "base/memory/charge.h"
 #include "base/memory/memory.h"
 #include "base/number.h"
 #include "env/latch.h"
@@ -111,12 +112,14 @@ void ary_commit_enqueue(struct ary_store *store, struct ary_write *write)
 }
 
 /* Whether the queue lacks room for BYTES. A queued write borrows its request's memory, so the cap
- * may be exceeded by one write. Otherwise any small write would keep the largest batch out. */
+ * may be exceeded by one write. Otherwise any small write would keep the largest batch out. Nor
+ * does that batch keep small writes out. */
 static bool is_full_locked(const struct ary_store *store, uint64_t bytes)
 	ARY_REQUIRES(&store->queue.lock)
 {
 	return store->queue.bytes + bytes > store->options.queue_bytes_max ||
-	       store->queue.bytes >= ary_memory_cap(ARY_MEMORY_QUEUE);
+	       (bytes > ARY_CHARGE_SMALL_BYTES &&
+		store->queue.bytes >= ary_memory_cap(ARY_MEMORY_QUEUE));
 }
 
 /* Adds WRITE to the queue. SHUTDOWN if the store is closing. BUSY if the queue is full

@@ -46,6 +46,24 @@ void ary_value_from_record(struct ary_value *value, const struct ary_record *rec
 	value->by = record->by;
 }
 
+void ary_value_drop_line(struct ary_value *value)
+{
+	struct ary_bytes *texts[ARY_ATTRIBUTE_TEXTS + 1] = {&value->by};
+	struct ary_buf copies = {0};
+	if (value->value.size <= ARY_RECORD_TEXT_VALUE_BYTES_MAX ||
+	    (uintptr_t)value->value.data - (uintptr_t)value->line.data < value->line.size ||
+	    !ary_buf_reserve(&copies, ary_attributes_size(&value->attributes) + value->by.size + 1))
+		return;
+	ary_attributes_texts(&value->attributes, texts + 1);
+	for (size_t i = 0; i <= ARY_ATTRIBUTE_TEXTS; i++) {
+		const uint8_t *copy = copies.data + copies.size;
+		ARY_CHECK(ary_buf_append(&copies, *texts[i]));
+		texts[i]->data = copy;
+	}
+	ary_buf_release(&value->line);
+	value->line = copies;
+}
+
 enum ary_status ary_store_read_line(struct ary_segment *segment,
 				    const struct ary_location *location, bool may_block,
 				    struct ary_buf *out, struct ary_error *err)
@@ -200,7 +218,12 @@ enum ary_status ary_listed_get_charged(struct ary_store *store, struct ary_bytes
 
 	if (charge->budget != NULL && ary_index_get(store->index, key, &entry))
 		status = ary_listed_charge(&entry, charge, err);
-	return status == ARY_OK ? ary_store_get(store, key, out, err) : status;
+	if (status == ARY_OK)
+		status = ary_store_get(store, key, out, err);
+	/* A slow client may hold the value for minutes. */
+	if (status == ARY_OK && charge->budget != NULL)
+		ary_value_drop_line(out);
+	return status;
 }
 
 enum ary_status ary_read_reuse_get(struct ary_store *store, struct ary_bytes key,

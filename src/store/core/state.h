@@ -320,6 +320,10 @@ uint64_t ary_store_version(const struct ary_store *store);
  * fields of VALUE borrow from the same memory. */
 void ary_value_from_record(struct ary_value *value, const struct ary_record *record);
 
+/* Frees the line of a long VALUE whose bytes were decoded to `scratch`. That is more than half of
+ * its memory. Does nothing if there is no memory for copies of its short texts. */
+void ary_value_drop_line(struct ary_value *value);
+
 /* Reads the line at LOCATION in SEGMENT into OUT. If MAY_BLOCK is false, fails with WOULD_BLOCK
  * instead of waiting for the disk. */
 ARY_MUST_CHECK enum ary_status ary_store_read_line(struct ary_segment *segment,

@@ -5,7 +5,6 @@
 #include <stdlib.h>
 
 #include "base/alloc.h"
-#include "base/check.h"
 #include "base/number.h"
 #include "store/core/state.h"
 #include "store/core/upload.h"
@@ -83,31 +82,6 @@ static enum ary_status find_parts(struct ary_history_files *files, const struct 
 	return status;
 }
 
-/* Replaces the line of VALUE, whose bytes were decoded to `scratch`, by copies of its short texts.
- * That frees more than half of a long value's memory, and an undo holds two values at once. */
-static enum ary_status drop_line(struct ary_value *value, struct ary_error *err)
-{
-	struct ary_bytes *texts[ARY_ATTRIBUTE_TEXTS + 1] = {&value->by};
-	struct ary_buf copies = {0};
-	if (!ary_buf_reserve(&copies, ary_attributes_size(&value->attributes) + value->by.size + 1))
-		return ary_fail(err, ARY_NO_MEMORY, "no memory for a value");
-	ary_attributes_texts(&value->attributes, texts + 1);
-	for (size_t i = 0; i <= ARY_ATTRIBUTE_TEXTS; i++) {
-		const uint8_t *copy = copies.data + copies.size;
-		ARY_CHECK(ary_buf_append(&copies, *texts[i]));
-		texts[i]->data = copy;
-	}
-	ary_buf_release(&value->line);
-	value->line = copies;
-	return ARY_OK;
-}
-
-static bool is_long_and_decoded(const struct ary_value *value)
-{
-	return value->value.size > ARY_RECORD_TEXT_VALUE_BYTES_MAX &&
-	       (uintptr_t)value->value.data - (uintptr_t)value->line.data >= value->line.size;
-}
-
 enum ary_status ary_history_value_read(struct ary_history_files *files,
 				       const struct ary_location *location, struct ary_value *out,
 				       struct ary_error *err)
@@ -125,8 +99,8 @@ enum ary_status ary_history_value_read(struct ary_history_files *files,
 		ary_value_from_record(&value, &record);
 	if (status == ARY_OK && record.large.count > 0)
 		status = find_parts(files, &record, &value.part_source, err);
-	if (status == ARY_OK && is_long_and_decoded(&value))
-		status = drop_line(&value, err);
+	if (status == ARY_OK)
+		ary_value_drop_line(&value);
 	if (status == ARY_OK)
 		ary_block_copy(out, &value, sizeof(value));
 	else

@@ -100,8 +100,8 @@ print_instructions() {
 		Callgrind counts $counted_requests requests for 100 B on one connection, without
 		the kernel. The reply cache answers \`GET\`, and \`uncached GET\` reads each key
 		once. Compare the program's own count: most of the total is the \`memset\` of
-		libmicrohttpd, which counts once per byte. Other load hardly matters, so small
-		changes of the code show. \`build/bench/functions\` gets the count of each function.
+		libmicrohttpd, which counts once per byte. Use a quiet host: other load moves
+		\`PUT\` by a few percent. \`build/bench/functions\` gets the count of each function.
 	END
 	begin_table '' "${shown[@]}" libmicrohttpd inline-sync
 	for method in GET 'uncached GET' PUT; do

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 
 #include "base/bytes.h"
 #include "lib/http/rest.h"
@@ -148,6 +149,21 @@ TEST(a_prefix_delete_passes_stalled_uploads)
 	rest_expect(rest, "GET", "/keys/gone", 404);
 	for (int i = 0; i < 2 * UPLOADS; i++)
 		wire_close(fds[i]);
+	rest_expect_flight(rest, 0);
+}
+
+TEST(a_slow_download_of_a_long_record_leaves_room)
+{
+	static const char head[] = "GET /keys/k0 HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n";
+	struct rest *rest = *state;
+	char byte;
+
+	assert_int_equal(ask(rest, "POST", "/changes", transaction(1, 4 * MIB - 40)), 200);
+	int fd = wire_open(rest->server->port);
+	assert_true(wire_send(fd, head, strlen(head)));
+	assert_int_equal(recv(fd, &byte, 1, 0), 1);
+	assert_int_equal(ask(rest, "POST", "/changes", transaction(1, MIB)), 200);
+	wire_close(fd);
 	rest_expect_flight(rest, 0);
 }
 

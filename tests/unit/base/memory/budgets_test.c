@@ -50,10 +50,10 @@ TEST(budgets_are_those_of_the_table)
 
 TEST(the_ceiling_is_below_the_limit_until_the_index_outgrows_it)
 {
-	static const uint64_t rows[][3] = {{64, 0, 54},
-					   {64, 34, 54},
-					   {64, 50, 70},
-					   {1024, 960, 1010}};
+	static const uint64_t rows[][3] = {{64, 0, 55},
+					   {64, 34, 55},
+					   {64, 50, 71},
+					   {1024, 960, 1011}};
 
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
 		assert_int_equal(ary_budgets_resident_bytes(rows[i][0] * MIB, rows[i][1] * MIB) /

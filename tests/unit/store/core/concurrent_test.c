@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/memory/memory.h"
 #include "base/number.h"
 #include "env/thread.h"
 #include "lib/sim/hold.h"
@@ -246,6 +247,34 @@ TEST(full_queue_is_busy_and_empties)
 	assert_int_equal(store_test_stats(&store).sets, counts[0]);
 	assert_int_equal(store_test_stats(&store).queue_bytes, 0);
 	store_test_set(&store, "k", "after");
+	write_batch_destroy(batch);
+	store_test_close(&store);
+	hold_release(&sync);
+}
+
+TEST(a_queue_at_its_memory_cap_takes_only_small_writes)
+{
+	static uint8_t value[64 * 1024];
+	struct write_batch *batch = write_batch_create();
+	struct hold sync;
+
+	hold_init(&sync, FAULT_FILE_SYNC, ".log");
+	hold_set(&sync, true);
+	store.options.durability = ARY_DURABILITY_ALWAYS;
+	store_test_open(&store);
+	fault_env_set_hook(store.faults, hold_hook, &sync);
+	for (int i = 0; i < 60; i++)
+		write_batch_add(batch, "k", "")->value = (struct ary_bytes){value, sizeof(value)};
+	write_batch_add(batch, "k", "small");
+	ary_store_submit(store.store, &batch->writes[0]);
+	hold_await(&sync);
+	ary_memory_set_limit(16 << 20, 0);
+	write_batch_submit(batch, store.store, 1);
+	ary_memory_set_limit(0, 0);
+	hold_set(&sync, false);
+	write_batch_wait(batch);
+	assert_int_equal(batch->writes[batch->count - 2].status, ARY_BUSY);
+	assert_int_equal(batch->writes[batch->count - 1].status, ARY_OK);
 	write_batch_destroy(batch);
 	store_test_close(&store);
 	hold_release(&sync);
