@@ -40,6 +40,9 @@ TEST(now_is_one_mark_also_while_others_write)
 	struct stream stream;
 
 	load_await(load, 10);
+	/* The load also counts deletes of missing keys, which use no seq. */
+	for (unsigned i = 0; i < 10; i++)
+		changes_put(rest, "own", "1");
 	for (unsigned i = 0; i < 200; i++) {
 		changes_open(rest, "/changes?after=now", &stream);
 		assert_true(changes_expect(&stream, "Mark", NULL) >= 10);
