@@ -283,12 +283,11 @@ static bool receive(struct forwarded_write *forwarded, struct ary_frame_body *bo
 
 	if (has_timeout)
 		ary_link_set_timeout(body->link, RECEIVE_TIMEOUT_MS);
-	if (!ary_frame_body_read(body, &forwarded->body))
-		return false;
+	bool is_read = ary_frame_body_read(body, &forwarded->body);
 	if (has_timeout)
 		ary_link_set_timeout(body->link, 0);
 	struct ary_wire wire = {.rest = ary_buf_view(&forwarded->body)};
-	return ary_write_codec_read(&wire, &forwarded->decoded) == ARY_OK;
+	return is_read && ary_write_codec_read(&wire, &forwarded->decoded) == ARY_OK;
 }
 
 bool ary_forwards_handle_write(struct ary_forwards *forwards, size_t peer,

@@ -10,6 +10,11 @@ size_t ary_frame_body_size(const struct ary_frame_body *body)
 	return body->start.size + body->unread_bytes;
 }
 
+bool ary_frame_body_is_stale(const struct ary_frame_body *body)
+{
+	return body->is_superseded != NULL && atomic_load(body->is_superseded);
+}
+
 bool ary_frame_body_read(struct ary_frame_body *body, struct ary_buf *out)
 {
 	if (!ary_buf_reserve(out, ary_frame_body_size(body)) || !ary_buf_append(out, body->start))
@@ -19,7 +24,7 @@ bool ary_frame_body_read(struct ary_frame_body *body, struct ary_buf *out)
 		return false;
 	out->size += body->unread_bytes;
 	body->unread_bytes = 0;
-	return true;
+	return !ary_frame_body_is_stale(body);
 }
 
 bool ary_frame_body_skip(struct ary_frame_body *body)

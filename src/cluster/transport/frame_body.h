@@ -6,6 +6,8 @@
 #ifndef ARY_CLUSTER_TRANSPORT_FRAME_BODY_H
 #define ARY_CLUSTER_TRANSPORT_FRAME_BODY_H
 
+#include <stdatomic.h>
+
 #include "base/bytes.h"
 #include "net/psk_link.h"
 
@@ -17,11 +19,18 @@ struct ary_frame_body {
 	struct ary_bytes start;
 	size_t unread_bytes; /* how many more bytes follow on `link` */
 	struct ary_link *link;
+	/* Becomes true when the sender has a newer connection; borrowed. NULL: the frame is valid
+	 * even then. */
+	const _Atomic bool *is_superseded;
 };
 
 size_t ary_frame_body_size(const struct ary_frame_body *body);
 
-/* Appends all of BODY to OUT. False: no memory, or the link has broken. Close the link then. */
+/* Whether a newer connection has overtaken the frame, which must then be dropped. */
+bool ary_frame_body_is_stale(const struct ary_frame_body *body);
+
+/* Appends all of BODY to OUT. False: no memory, the link has broken, or BODY has become stale.
+ * Drop the frame then. */
 ARY_MUST_CHECK bool ary_frame_body_read(struct ary_frame_body *body, struct ary_buf *out);
 
 /* Discards the unread bytes of BODY. False: the link has broken. */

@@ -28,12 +28,12 @@ struct incoming {
 	int fd; /* the socket, used only by `thread`; `link` takes it over */
 	struct ary_thread thread;
 	struct incoming *next;
-	uint64_t number; /* later connections have higher numbers */
+	uint64_t number;	    /* later connections have higher numbers */
+	_Atomic bool is_superseded; /* the same peer has a newer connection */
 	/* Guarded by the `lock` of `peers`: */
 	struct ary_link *link;
 	size_t from;	/* the sender's peer index; SIZE_MAX: not known yet */
 	bool has_hello; /* the `handler` of `peers` has accepted this connection's HELLO frame */
-	bool is_superseded; /* the same peer has a newer connection */
 	bool has_ended;
 };
 
@@ -136,7 +136,7 @@ static size_t find_sender(struct ary_peers *peers, struct ary_wire *wire)
 static bool is_current(struct incoming *incoming)
 {
 	ary_mutex_lock(&incoming->peers->lock);
-	bool is_current = !incoming->is_superseded && !incoming->peers->stopping;
+	bool is_current = !atomic_load(&incoming->is_superseded) && !incoming->peers->stopping;
 	ary_mutex_unlock(&incoming->peers->lock);
 	return is_current;
 }
@@ -160,9 +160,9 @@ static bool handle_hello_locked(struct incoming *incoming, struct ary_bytes body
 		/* Of two connections from one peer, the newer one wins. That may be the other one,
 		 * whose thread was faster to handle its HELLO. */
 		if (other->number < incoming->number)
-			other->is_superseded = true;
+			atomic_store(&other->is_superseded, true);
 		else
-			incoming->is_superseded = true;
+			atomic_store(&incoming->is_superseded, true);
 	}
 	incoming->from = from;
 	ary_mutex_unlock(&peers->lock);
@@ -185,6 +185,22 @@ static bool handle_hello(struct incoming *incoming, struct ary_bytes body)
 	return goes_on;
 }
 
+/* Passes a frame to the handler. False: close the connection. */
+static bool deliver(struct incoming *incoming, enum ary_frame_kind kind,
+		    struct ary_frame_body *body)
+{
+	const struct ary_peers_handler *handler = &incoming->peers->options.handler;
+	/* The peer may reconnect right after it has sent the result of a forwarded write. */
+	bool is_result = kind == ARY_FRAME_WRITE_DONE;
+
+	body->is_superseded = is_result ? NULL : &incoming->is_superseded;
+	if ((!is_result && !is_current(incoming)) ||
+	    handler->on_frame(handler->context, incoming->from, kind, body))
+		return ary_frame_body_skip(body);
+	/* Results may follow a frame that became stale while it arrived. */
+	return body->unread_bytes == 0 && ary_frame_body_is_stale(body);
+}
+
 static void serve_link(struct incoming *incoming, struct ary_link *link)
 {
 	const struct ary_peers_handler *handler = &incoming->peers->options.handler;
@@ -198,19 +214,14 @@ static void serve_link(struct incoming *incoming, struct ary_link *link)
 	goes_on = goes_on && head.kind == ARY_FRAME_HELLO &&
 		  handle_hello(incoming, ary_buf_view(&start));
 	while (goes_on && read_frame(link, ARY_FRAME_BYTES_MAX, &head, &start)) {
-		struct ary_frame_body body = {ary_buf_view(&start), head.size - start.size, link};
+		struct ary_frame_body body = {ary_buf_view(&start), head.size - start.size, link,
+					      NULL};
 
 		/* The peer sends frames, so it is reachable, and waits for replies. If our outgoing
 		 * connection to it is down, reconnect at once. */
 		if (!ary_peers_is_connected(incoming->peers, incoming->from))
 			ary_peer_sender_check(&incoming->peers->outgoing[incoming->from]);
-		/* If the peer has a newer connection, this old one ends soon. Ignore its frames,
-		 * except the results of forwarded writes: the peer may have reconnected right after
-		 * sending such a result. */
-		goes_on = (head.kind != ARY_FRAME_WRITE_DONE && !is_current(incoming)) ||
-			  handler->on_frame(handler->context, incoming->from,
-					    (enum ary_frame_kind)head.kind, &body);
-		goes_on = goes_on && ary_frame_body_skip(&body);
+		goes_on = deliver(incoming, (enum ary_frame_kind)head.kind, &body);
 	}
 	ary_buf_release(&start);
 	/* The connection has ended. Usually the peer has stopped, and will not answer the requests
@@ -536,7 +547,7 @@ bool ary_peers_has_incoming(struct ary_peers *peers, size_t peer)
 	for (const struct incoming *incoming = peers->incoming; incoming != NULL && !has_incoming;
 	     incoming = incoming->next)
 		has_incoming = incoming->from == peer && incoming->link != NULL &&
-			       incoming->has_hello && !incoming->is_superseded;
+			       incoming->has_hello && !atomic_load(&incoming->is_superseded);
 	ary_mutex_unlock(&peers->lock);
 	return has_incoming;
 }

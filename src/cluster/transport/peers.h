@@ -7,6 +7,9 @@
  * Invariants:
  * - Frames on one connection arrive in order. Frames can be lost when a connection breaks, and the
  *   transport never resends them.
+ * - A frame is dropped if it arrives, or ends, after the HELLO of the peer's next connection. Only
+ *   the result of a forwarded write is kept. A frame that was whole before that HELLO may still be
+ *   in its handler.
  * - Sending never waits for the network.
  * - Each node, this one included, has a *peer index*. A node of --peers keeps its index as long as
  *   this process runs. The index of any other node is free for reuse after ary_peers_forget.
@@ -40,7 +43,8 @@ struct ary_peers_handler {
 	 * that node as a peer, which gives it a peer index. */
 	bool (*admit)(void *context, struct ary_bytes body);
 	/* Handles a frame from peer FROM. BODY is borrowed until the return; its unread bytes are
-	 * then skipped. False: the frame is invalid, and the connection is closed. */
+	 * then skipped. False: the frame is invalid or could not be read. That closes the
+	 * connection, unless BODY is merely stale. */
 	bool (*on_frame)(void *context, size_t from, enum ary_frame_kind kind,
 			 struct ary_frame_body *body);
 	/* A connection has begun with ARY_FRAME_COPY, whose body is BODY. Sends the segment files

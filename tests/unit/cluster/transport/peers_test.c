@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a node receives every frame of a peer whole, up to the size limit of frames. Replies
- * survive if a connection is renewed, and a node hears of those that are lost. The index of a
- * peer that has left is reused. */
+ * survive if a connection is renewed, and a node hears of those that are lost. Other frames that
+ * the new connection overtakes are dropped. The index of a peer that has left is reused. */
 /* Tier: tsan */
 #include <stdatomic.h>
 #include <stdio.h>
@@ -24,9 +24,11 @@ enum { SKIPPED_BYTES = 3 * ARY_FRAME_BODY_START_BYTES + 1 };
 struct node {
 	struct ary_peers *peers;
 	_Atomic size_t hellos;
+	_Atomic size_t starts; /* frames that have begun to arrive, HELLO included */
 	_Atomic size_t bytes;  /* of the last frame that came */
 	_Atomic size_t losses; /* how often it heard that replies are lost */
 	_Atomic size_t replies;
+	_Atomic size_t failed_reads;
 	_Atomic size_t growths; /* frames that were longer than the one before */
 	size_t forgotten;	/* how many peers it has forgotten */
 	_Atomic int stage;	/* see replies_end_before_the_connections */
@@ -67,11 +69,14 @@ static bool take(void *context, size_t from, enum ary_frame_kind kind, struct ar
 	struct node *node = context;
 	struct ary_buf whole = {0};
 	size_t size = ary_frame_body_size(body);
-	bool is_read = size == SKIPPED_BYTES || ary_frame_body_read(body, &whole);
 
+	atomic_fetch_add(&node->starts, 1);
+	bool is_read = size == SKIPPED_BYTES || ary_frame_body_read(body, &whole);
 	ary_buf_release(&whole);
-	if (!is_read)
+	if (!is_read) {
+		atomic_fetch_add(&node->failed_reads, 1);
 		return false;
+	}
 	if (kind == ARY_FRAME_HELLO)
 		atomic_fetch_add(&node->hellos, 1);
 	else if (atomic_exchange(&node->bytes, size) < size)
@@ -134,12 +139,12 @@ static void start(struct node *node, size_t self)
 	assert_int_equal(ary_peers_start(&options, &node->peers, NULL), ARY_OK);
 }
 
-static struct ary_buf make_frame(size_t size)
+static struct ary_buf make_frame(enum ary_frame_kind kind, size_t size)
 {
 	struct ary_buf frame = {0};
 	size_t begin;
 
-	assert_true(ary_frame_begin(&frame, ARY_FRAME_RAFT, &begin));
+	assert_true(ary_frame_begin(&frame, kind, &begin));
 	assert_true(ary_buf_reserve(&frame, size));
 	memset(frame.data + frame.size, 'x', size);
 	frame.size += size;
@@ -147,15 +152,20 @@ static struct ary_buf make_frame(size_t size)
 	return frame;
 }
 
+static void wait_for(const _Atomic size_t *count, size_t wanted)
+{
+	for (int i = 0; i < TRIES_MAX && atomic_load(count) != wanted; i++)
+		ary_thread_sleep(PAUSE_MS);
+	assert_int_equal(atomic_load(count), wanted);
+}
+
 /* Sends a frame whose body has SIZE bytes to the other node, and waits until it arrives. */
 static void send_frame(struct node *nodes, size_t size)
 {
-	struct ary_buf frame = make_frame(size);
+	struct ary_buf frame = make_frame(ARY_FRAME_RAFT, size);
 
 	assert_true(ary_peers_send(nodes[0].peers, 1, ary_buf_view(&frame)));
-	for (int i = 0; i < TRIES_MAX && atomic_load(&nodes[1].bytes) != size; i++)
-		ary_thread_sleep(PAUSE_MS);
-	assert_int_equal(atomic_load(&nodes[1].bytes), size);
+	wait_for(&nodes[1].bytes, size);
 	ary_buf_release(&frame);
 }
 
@@ -199,7 +209,7 @@ TEST(frames_that_are_sent_at_once_keep_their_order)
 
 	start_both(nodes);
 	for (size_t size = 1; size <= FRAMES; size++) {
-		struct ary_buf frame = make_frame(size);
+		struct ary_buf frame = make_frame(ARY_FRAME_RAFT, size);
 
 		assert_true((size % QUEUED_ONE_IN == 0 ? ary_peers_send : ary_peers_send_now)(
 			nodes[0].peers, 1, ary_buf_view(&frame)));
@@ -236,7 +246,7 @@ static struct ary_shared_frames *make_tailed_frame(size_t size, struct ary_segme
 						   uint64_t generation)
 {
 	static _Atomic uint64_t log_generation = 2;
-	struct ary_buf frame = make_frame(size);
+	struct ary_buf frame = make_frame(ARY_FRAME_RAFT, size);
 
 	ary_frame_extend(&frame, ary_segment_bytes(segment));
 	struct ary_shared_frames *frames = ary_shared_frames_create(&frame);
@@ -250,7 +260,7 @@ static struct ary_shared_frames *make_tailed_frame(size_t size, struct ary_segme
 TEST(a_tail_is_sent_unless_the_log_was_truncated)
 {
 	struct node nodes[NODES] = {{.stage = STAGE_NONE}, {.stage = STAGE_NONE}};
-	struct ary_buf lines = make_frame(100000);
+	struct ary_buf lines = make_frame(ARY_FRAME_RAFT, 100000);
 	struct ary_segment *segment;
 	struct ary_dir *dir;
 	struct tmpdir tmpdir;
@@ -286,7 +296,7 @@ TEST(a_tail_is_sent_unless_the_log_was_truncated)
 TEST(a_node_hears_of_lost_replies)
 {
 	struct node nodes[NODES] = {{.stage = STAGE_NONE}, {.stage = STAGE_PAUSES}};
-	struct ary_buf frame = make_frame(LARGE_BYTES);
+	struct ary_buf frame = make_frame(ARY_FRAME_RAFT, LARGE_BYTES);
 
 	start_both(nodes);
 	struct ary_shared_frames *frames = ary_shared_frames_create(&frame);
@@ -354,13 +364,6 @@ static void send_by_hand(struct ary_link *link, enum ary_frame_kind kind, const 
 	ary_buf_release(&frame);
 }
 
-static void wait_for(const _Atomic size_t *count, size_t wanted)
-{
-	for (int i = 0; i < TRIES_MAX && atomic_load(count) != wanted; i++)
-		ary_thread_sleep(PAUSE_MS);
-	assert_int_equal(atomic_load(count), wanted);
-}
-
 /* The thread of the earlier one may be slower. It still brings the last replies. */
 TEST(the_last_connection_counts)
 {
@@ -383,6 +386,39 @@ TEST(the_last_connection_counts)
 	for (int i = 0; i < 2; i++)
 		ary_link_close(links[i]);
 	ary_peers_stop(node.peers);
+}
+
+/* Returns whether a frame of KIND is handled if its last byte comes after the HELLO of a newer
+ * connection. A reply behind that frame must arrive in any case. */
+static bool is_handled_when_overtaken(enum ary_frame_kind kind)
+{
+	struct node node = {.stage = STAGE_NONE};
+	const struct ary_peers_options options = options_of(&node, 1);
+	struct ary_buf frame = make_frame(kind, ARY_FRAME_BODY_START_BYTES + 1);
+
+	start(&node, 1);
+	struct ary_link *older = connect_by_hand(&options);
+	send_by_hand(older, ARY_FRAME_HELLO, options.names[0]);
+	assert_int_equal(ary_link_send(older, frame.data, frame.size - 1, NULL), ARY_OK);
+	wait_for(&node.starts, 2);
+	struct ary_link *newer = connect_by_hand(&options);
+	send_by_hand(newer, ARY_FRAME_HELLO, options.names[0]);
+	wait_for(&node.hellos, 2);
+	assert_int_equal(ary_link_send(older, frame.data + frame.size - 1, 1, NULL), ARY_OK);
+	send_by_hand(older, ARY_FRAME_WRITE_DONE, "text");
+	wait_for(&node.bytes, 8 + 4);
+	ary_link_close(older);
+	ary_link_close(newer);
+	ary_peers_stop(node.peers);
+	ary_buf_release(&frame);
+	return atomic_load(&node.failed_reads) == 0;
+}
+
+TEST(an_overtaken_frame_is_dropped_unless_it_is_a_reply)
+{
+	assert_false(is_handled_when_overtaken(ARY_FRAME_WRITE));
+	assert_false(is_handled_when_overtaken(ARY_FRAME_RAFT));
+	assert_true(is_handled_when_overtaken(ARY_FRAME_WRITE_DONE));
 }
 
 /* Each attempt may cost a name look-up. */
