@@ -295,6 +295,7 @@ TEST(a_tail_is_sent_unless_the_log_was_truncated)
 /* The other node reads nothing, so there is no room for a reply. */
 TEST(a_node_hears_of_lost_replies)
 {
+	enum { QUEUED_FRAMES = (96 << 20) / LARGE_BYTES };
 	struct node nodes[NODES] = {{.stage = STAGE_NONE}, {.stage = STAGE_PAUSES}};
 	struct ary_buf frame = make_frame(ARY_FRAME_RAFT, LARGE_BYTES);
 
@@ -303,15 +304,18 @@ TEST(a_node_hears_of_lost_replies)
 	size_t count = 0;
 	while (ary_peers_send_shared(nodes[0].peers, 1, frames))
 		count++;
-	assert_in_range(count, 4, 10);
+	/* The queue is full. The sending thread may hold as much again, and some has left. */
+	assert_in_range(count, QUEUED_FRAMES, 3 * QUEUED_FRAMES);
 	ary_shared_frames_unref(frames);
 	ary_peers_note_loss(nodes[0].peers, 1);
 	atomic_store(&nodes[1].stage, STAGE_NONE);
-	for (int i = 0; i < TRIES_MAX && atomic_load(&nodes[1].losses) == 0; i++)
-		ary_thread_sleep(PAUSE_MS);
-	assert_int_equal(atomic_load(&nodes[1].losses), 1);
+	wait_for(&nodes[1].losses, 1);
 	await_connection(nodes);
-	send_frame(nodes, 100);
+	/* Do not wait for `bytes`: the old connection's thread may still overwrite it. */
+	frame = make_frame(ARY_FRAME_WRITE_DONE, 100);
+	assert_true(ary_peers_send(nodes[0].peers, 1, ary_buf_view(&frame)));
+	ary_buf_release(&frame);
+	wait_for(&nodes[1].replies, 1);
 	for (size_t i = 0; i < NODES; i++)
 		ary_peers_stop(nodes[i].peers);
 }
