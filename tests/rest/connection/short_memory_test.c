@@ -15,10 +15,12 @@
 
 enum { MIB = 1024 * 1024, UPLOADS = 5 };
 
-/* The budget of requests is then about 10 MiB. */
+/* The budget of requests is then about 10 MiB. With two event loops, the one that runs late would
+ * have the youngest connections, whenever they were opened. */
 static int setup(void **state)
 {
-	static const char *const options[] = {"--memory-bytes=16M", "--durability=never", NULL};
+	static const char *const options[] = {"--memory-bytes=16M", "--durability=never",
+					      "--threads=1", NULL};
 
 	*state = rest_start(options);
 	return 0;
