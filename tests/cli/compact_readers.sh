@@ -24,8 +24,9 @@ read_slowly() {
 	check "$1 begins" wait_for test -s "$1"
 }
 
+# find fails if the server closes any descriptor meanwhile, but still lists the others.
 holds_removed_segment() {
-	[ -n "$(find "/proc/$server_pid/fd" -lname '*/logs/*(deleted)' 2>/dev/null)" ]
+	[ -n "$(find "/proc/$server_pid/fd" -lname '*/logs/*(deleted)' 2>/dev/null || :)" ]
 }
 
 has_freed_segments() {
