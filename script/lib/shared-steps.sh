@@ -79,6 +79,12 @@ step_pages() {
 	build_program && in_memory "$root/script/check-pages" "$root/build/test/aryavarth"
 }
 
+# cross_links ARGUMENT...: runs the liveness test on slow links.
+cross_links() {
+	need_packages iproute2 nftables python3 && build_program &&
+		in_memory "$root/tests/cluster/links" --program "$root/build/test/aryavarth" "$@"
+}
+
 # age_servers SCALE: runs the ageing test, with SCALE times its steps.
 age_servers() {
 	build_program &&

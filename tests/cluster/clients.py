@@ -23,6 +23,10 @@ class Surprise(Exception):
 
 
 class Client(threading.Thread):
+    timeouts = TIMEOUT_SECONDS
+    pause_seconds_max = 0.008
+    large_share = 0.01  # of the PUTs
+
     def __init__(self, machine, number, keys, seed):
         super().__init__(daemon=True)
         self.machine = machine
@@ -41,11 +45,11 @@ class Client(threading.Thread):
     def run(self):
         enter(self.machine.namespace)
         self.connection = http.client.HTTPConnection("127.0.0.1", HTTP_PORT,
-                                                     timeout=self.chance.choice(TIMEOUT_SECONDS))
+                                                     timeout=self.chance.choice(self.timeouts))
         try:
             while not self.stopping.is_set():
                 self.act()
-                self.stopping.wait(self.chance.uniform(0, 0.008))
+                self.stopping.wait(self.chance.uniform(0, self.pause_seconds_max))
         except Surprise as surprise:
             self.surprise = surprise
         self.connection.close()
@@ -80,7 +84,8 @@ class Client(threading.Thread):
         try:
             if self.connection.sock is None:
                 self.connection.connect()
-        except OSError:
+        except OSError as error:
+            self.on_failure(f"{method} {target}: {error!r}")
             self.connection.close()
             self.stopping.wait(0.05)
             return False
@@ -88,14 +93,20 @@ class Client(threading.Thread):
             self.connection.request(method, target, body, fields or {})
             reply = self.connection.getresponse()
             reply.text = reply.read()
-        except (OSError, http.client.HTTPException):
+        except (OSError, http.client.HTTPException) as error:
+            self.on_failure(f"{method} {target}: {error!r}")
             self.connection.close()
             return None
+        if reply.status >= 500:
+            self.on_failure(f"{method} {target}: {reply.status} {reply.text[:400]}")
         if reply.status == 503:
             return False
         if reply.status == 500 and UNKNOWN.encode() in reply.text:
             return None
         return reply
+
+    def on_failure(self, text):
+        """A request got a 5xx or no reply, which is allowed beside faults."""
 
     def fresh(self):
         """A value that nobody else writes."""
@@ -134,7 +145,7 @@ class Client(threading.Thread):
 
     def put(self, key):
         value = self.fresh()
-        is_large = self.chance.random() < 0.01
+        is_large = self.chance.random() < self.large_share
         begin = time.monotonic()
         reply = self.send("PUT", f"/keys/{key}", value.ljust(LARGE_BYTES, "-") if is_large
                           else value)

@@ -20,26 +20,31 @@ PEER_PORT = 7070
 END_BYTES = 256 * 1024
 
 
-
 def link_faults(program, folder):
     """The libraries with which a server has a slow disk or a wrong clock; see their sources."""
     return [link_preload(name, program, folder) for name in ("slow_sync", "wrong_clock")]
 
 
 class Machine:
-    """One server, with its directory DIR/NUMBER. What it says goes to DIR/NUMBER.log."""
+    """One server, with its directory DIR/NUMBER. What it says goes to DIR/NUMBER.log.
+    MEMBERS: its cluster has only so many of the network's machines; with 0, it is a single server.
+    IS_PUBLIC: the other machines can send it requests too."""
 
-    def __init__(self, program, folder, network, number, options, libraries):
+    def __init__(self, program, folder, network, number, options, libraries, members=None,
+                 is_public=False):
         self.number = number
         self.namespace = network.machines[number]
         self.dir = os.path.join(folder, str(number))
         self.log = self.dir + ".log"
-        peers = ",".join(f"{address}:{PEER_PORT}" for address in network.addresses)
+        self.peer_address = f"{network.addresses[number]}:{PEER_PORT}"
+        self.url = f"http://{network.addresses[number] if is_public else '127.0.0.1'}:{HTTP_PORT}"
+        peers = ",".join(f"{address}:{PEER_PORT}" for address in network.addresses[:members])
+        listen = [f"0.0.0.0:{HTTP_PORT}", "--insecure"] if is_public else [str(HTTP_PORT)]
         self.program = program
-        self.words = [
-            "serve", "--dir", self.dir, "--listen", str(HTTP_PORT),
-            "--peers", peers, "--peer-address", f"{network.addresses[number]}:{PEER_PORT}",
-            "--peer-key", os.path.join(folder, "key"), *options]
+        self.words = ["serve", "--dir", self.dir, "--listen", *listen, *options]
+        if peers:
+            self.words += ["--peers", peers, "--peer-address", self.peer_address,
+                           "--peer-key", os.path.join(folder, "key")]
         self.process = None
         self.ends_by = None  # the signal
         self.set_clock(0)

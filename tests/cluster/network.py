@@ -1,25 +1,30 @@
 # SPDX-License-Identifier: MIT
 """Machines as network namespaces, joined by a bridge in one more. Each connection between two of
-them can be cut or delayed in one direction.
+them can be cut or shaped in one direction.
 
-Cuts are rules of nftables. Delays are ours, because not every kernel has netem: a route leads the
-packets through a tun device to this process, which lets them go on later. Nothing has a name outside
-of this process, so all of it goes away with it, however it ends."""
+Cuts are rules of nftables. Shaping is ours, because not every kernel has netem: a route leads the
+packets through a tun device to relay.py. Nothing has a name outside of this process, so all of it
+goes away with it, however it ends."""
 import ctypes
 import fcntl
-import heapq
+import itertools
+import multiprocessing
 import os
-import random
-import select
 import struct
 import subprocess
+import sys
 import threading
-import time
 
+import relay
+from relay import Link
+
+# A cluster must work across these with its default options.
+LINKS = {"narrow": Link(delay=0.015, mbit=10),
+         "lossy": Link(delay=0.015, mbit=100, loss=0.01),
+         "far": Link(delay=0.075, mbit=100)}
 CLONE_NEWNET = 0x40000000
 TUNSETIFF = 0x400454CA
 IFF_TUN_NO_PI = 0x1001
-PACKET_BYTES_MAX = 65536
 libc = ctypes.CDLL(None, use_errno=True)
 
 
@@ -69,23 +74,34 @@ def run_in(namespace, *command):
                    stdin=subprocess.DEVNULL)
 
 
+def start_relay(tuns):
+    """Returns a connection to the relay, which ends when that is closed."""
+    ours, theirs = multiprocessing.Pipe()
+    with theirs:
+        descriptors = [theirs.fileno(), *tuns]
+        subprocess.Popen([sys.executable, "-B", relay.__file__, *map(str, descriptors)],
+                         pass_fds=descriptors, stdin=subprocess.DEVNULL)
+    return ours
+
+
 class Network:
-    def __init__(self, count):
+    def __init__(self, count, link=None):
+        """LINK is between all machines while there is no fault. None: the plain bridge."""
+        self.link = link
         self.hub = make_namespace()
         self.machines = [make_namespace() for _ in range(count)]
         self.addresses = [f"10.77.0.{i + 1}" for i in range(count)]
-        self.delays = {}
         run_in(self.hub, "ip", "link", "add", "hub", "type", "bridge")
         run_in(self.hub, "ip", "link", "set", "hub", "up")
         for i in range(count):
             self.connect(i)
-        self.tuns = [in_thread(lambda i=i: self.open_tun(i)) for i in range(count)]
+        self.orders = start_relay([in_thread(lambda i=i: self.open_tun(i)) for i in range(count)])
         for i, namespace in enumerate(self.machines):
-            run_in(namespace, "ip", "link", "set", "slow", "up")
+            run_in(namespace, "ip", "link", "set", "slow", "txqueuelen", "10000", "up")
             self.nft(i, "add table ip cut; add set ip cut from { type ipv4_addr; };"
                      "add chain ip cut in { type filter hook input priority 0; };"
                      "add rule ip cut in ip saddr @from drop")
-        threading.Thread(target=self.forward, daemon=True).start()
+        self.shape_all()
 
     def connect(self, i):
         namespace = self.machines[i]
@@ -112,36 +128,41 @@ class Network:
     def join(self, source, target):
         self.nft(target, f"delete element ip cut from {{ {self.addresses[source]} }}")
 
-    def delay(self, source, target, seconds):
-        self.delays[self.addresses[source], self.addresses[target]] = seconds
+    def shape(self, source, target, link):
+        """New connections use CUBIC, whatever the host prefers. It is Linux's default, and loss
+        slows it much more than BBR."""
+        self.orders.send({(source, target): link})
+        self.orders.recv()
         run_in(self.machines[source], "ip", "route", "replace", self.addresses[target], "dev",
-               "slow", "src", self.addresses[source])
+               "slow", "src", self.addresses[source], "congctl", "cubic")
+
+    def shape_all(self):
+        if self.link:
+            for path in itertools.permutations(range(len(self.machines)), 2):
+                self.shape(*path, self.link)
+
+    def delay(self, source, target, seconds):
+        self.shape(source, target, Link(delay=seconds, jitter=0.1))
 
     def hurry(self, source, target):
-        run_in(self.machines[source], "ip", "route", "del", self.addresses[target], "dev", "slow")
+        if self.link:
+            self.shape(source, target, self.link)
+        else:
+            run_in(self.machines[source], "ip", "route", "del", self.addresses[target], "dev",
+                   "slow")
 
     def heal(self):
         """Ends all cuts and delays."""
         for i, namespace in enumerate(self.machines):
             self.nft(i, "flush set ip cut from")
-            run_in(namespace, "ip", "route", "flush", "dev", "slow")
+            if not self.link:
+                run_in(namespace, "ip", "route", "flush", "dev", "slow")
+        self.shape_all()
 
-    def forward(self):
-        """Lets the packets of slow routes go on when it is their time. Some overtake others."""
-        waiting = []
-        jitter = random.Random(0)
-        while True:
-            rest = max(0, waiting[0][0] - time.monotonic()) if waiting else None
-            for tun in select.select(self.tuns, [], [], rest)[0]:
-                packet = os.read(tun, PACKET_BYTES_MAX)
-                source, target = (".".join(map(str, packet[at:at + 4])) for at in (12, 16))
-                seconds = self.delays.get((source, target))
-                if seconds is not None:
-                    due = time.monotonic() + seconds * jitter.uniform(0.9, 1.1)
-                    heapq.heappush(waiting, (due, packet, self.addresses.index(target)))
-            while waiting and waiting[0][0] <= time.monotonic():
-                _, packet, target = heapq.heappop(waiting)
-                try:
-                    os.write(self.tuns[target], packet)
-                except OSError:
-                    pass  # a full queue loses packets, as a real one does
+    def bytes_sent(self, source):
+        """Into the shaped links of that machine."""
+        def work():
+            enter(self.machines[source])
+            with open("/proc/thread-self/net/dev", encoding="ascii") as file:
+                return int(file.read().partition("slow:")[2].split()[8])
+        return in_thread(work)
