@@ -267,6 +267,12 @@ void ary_thread_join(struct ary_thread *thread)
 	thread->running = false;
 }
 
+void ary_thread_detach(struct ary_thread *thread)
+{
+	ARY_CHECK(pthread_detach(thread->thread) == 0);
+	thread->running = false;
+}
+
 void ary_thread_sleep(uint64_t timeout_ms)
 {
 	struct timespec deadline = deadline_in(timeout_ms, 1000);

@@ -95,6 +95,9 @@ ARY_MUST_CHECK enum ary_status ary_thread_start(struct ary_thread *thread, const
 /* Waits for the end of THREAD. Does nothing if it was not started or is joined already. */
 void ary_thread_join(struct ary_thread *thread);
 
+/* Lets the started THREAD end without a join. THREAD must stay until its function has begun. */
+void ary_thread_detach(struct ary_thread *thread);
+
 /* Makes the calling thread wait for TIMEOUT_MS, even if signals arrive. */
 void ary_thread_sleep(uint64_t timeout_ms);
 

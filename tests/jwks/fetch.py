@@ -78,6 +78,22 @@ class OneServer:
         whoami(self.node, realm.token(OLD)).expect(401)
         expect_equal([path for path, _ in realm.requests].count(CONFIGURATION), 1)
 
+    def realm_keeps_the_last_jwks_uri(self):
+        realm = self.provider.realm("kept", OLD).discover()
+        realm.pages["/jwks"] = answer(b"", 500)
+        yield
+        self.complains(realm, "status 500")
+        realm.pages |= {CONFIGURATION: answer(b"", 503), "/jwks": publish(OLD.jwk())}
+        becomes(self.node, realm.token(OLD), "200")
+
+    def realm_moves_its_set(self):
+        realm = self.provider.realm("moves", OLD).discover()
+        realm.pages |= {"/jwks": answer(b"", 404), "/new": publish(OLD.jwk())}
+        yield
+        self.complains(realm, "status 404")
+        realm.pages[CONFIGURATION] = answer({"issuer": realm.iss, "jwks_uri": realm.iss + "/new"})
+        becomes(self.node, realm.token(OLD), "200")
+
     def realm_keeps_routing_errors(self):
         realm = self.provider.realm("routes", OLD)
         yield

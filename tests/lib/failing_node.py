@@ -8,14 +8,18 @@ Listens on a free port of 127.0.0.1, and writes its URL to FILE. Prints the meth
 size of the body and Aryavarth-Store of each request.
 
     /frozen/...     never replies
-    /stuck/...      replies only to a ping
+    /stuck/...      freezes when it gets a write
+    /busy/...       works, but only after the proxy's timeout
     /broken/...     closes the connection instead of a reply
     /no-leader/...  replies with that problem
     /works/...      replies with 200 and a Location below its X-Forwarded-Prefix
 
-All but /frozen reply to a ping (/livez) with 200."""
+All that are not frozen reply to a ping (/livez) with 200."""
 import http.server
 import sys
+import time
+
+frozen = {"frozen"}
 
 
 class Handler(http.server.BaseHTTPRequestHandler):
@@ -34,15 +38,17 @@ class Handler(http.server.BaseHTTPRequestHandler):
         sys.stdout.write(f"{self.command} {self.path} {len(body)} {stores}\n")
         sys.stdout.flush()
         way = self.path.split("/")[1]
-        if way != "frozen" and self.path.endswith("/livez"):
+        if way not in frozen and self.path.endswith("/livez"):
             self.reply(200, b"ok\n", "Content-Type", "text/plain")
         elif way == "no-leader":
             self.reply(503, b'{"type":"/problems/no-leader"}',
                        "Content-Type", "application/problem+json")
-        elif way == "works":
+        elif way in ("works", "busy"):
+            time.sleep(7 if way == "busy" else 0)
             self.reply(200, b"mock", "Location", self.headers["X-Forwarded-Prefix"] + "/keys/x")
         else:
             if way in ("frozen", "stuck"):
+                frozen.add(way)
                 self.rfile.read()
             self.close_connection = True
 

@@ -70,6 +70,9 @@ deleter=$!
 set_route "$url_b" s/ "$mock/stuck/s" "$mock/works/s"
 curl -sS -X PUT -d x "$url_b/keys/s/1" >stuck_write &
 stuck_writer=$!
+set_route "$url_b" b/ "$mock/busy/b"
+curl -sS -X PUT -d x "$url_b/keys/b/1" >busy_write &
+busy_writer=$!
 
 # ---- A dead address, a foreign store and an emptied one come before the owner ----
 dead=http://127.0.0.1:1
@@ -156,13 +159,15 @@ is_problem no-leader
 arrivals /keys/p/long 1
 
 # ---- After a timeout, requests begin elsewhere ----
-wait "$reader" "$writer" "$deleter" "$stuck_writer"
+wait "$reader" "$writer" "$deleter" "$stuck_writer" "$busy_writer"
 check "a read goes on" grep -qx mock frozen_read
 check "a write goes on after a ping" grep -qx mock frozen_write
 arrivals '^GET /frozen/w/livez' 1
 arrivals '^PUT /works/w/keys/w/1 1 ' 1
 check "a write that has arrived does not" grep -q outcome-unknown stuck_write
 arrivals /keys/s/1 1
+check "a write waits for a node that answers pings" grep -qx mock busy_write
+arrivals /keys/b/1 1
 check "the delete of a prefix goes on" grep -qx mock frozen_delete
 arrivals '^GET /frozen/d/livez' 1
 arrivals '^DELETE ' 1
@@ -170,7 +175,7 @@ ask 200 "$url_b/keys/r/2"
 ask 200 -X PUT -d x "$url_b/keys/w/2"
 ask 200 -X PUT -d x "$url_b/keys/s/2"
 arrivals ' /frozen/' 3
-arrivals ' /stuck/' 2
+arrivals ' /stuck/' 3 # the write, a ping before it, and one beside it
 
 # ---- A kept-alive connection to a node that has died gets no write ----
 route "$url_b" "$mock/works"

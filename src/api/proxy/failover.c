@@ -187,6 +187,7 @@ static void submit_attempt(struct job *job)
 		attempt->chunk = job->request.chunk;
 	attempt->is_last = job->is_ping || job->request.is_last;
 	attempt->client_fd = job->request.client_fd;
+	attempt->call = job->has_woken ? NULL : job->request.call;
 	attempt->grant = job->request.grant;
 	attempt->wake = on_wake;
 	attempt->wake_context = job;

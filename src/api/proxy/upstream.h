@@ -33,7 +33,7 @@ struct ary_upstream_request {
 	enum ary_method method;
 	bool has_body;
 	uint64_t body_bytes; /* size of the request body, or ARY_LENGTH_UNKNOWN */
-	uint64_t timeout_ms; /* how long the other shard may stay silent */
+	uint64_t timeout_ms; /* how long the other shard may stay silent; a write also pings it */
 	bool is_endless;     /* a watch or long poll; it is ended when this server stops */
 
 	/* The api layer sets the following fields before each `submit`. */
@@ -49,7 +49,7 @@ struct ary_upstream_request {
 	 * half-closed still gets a reply that comes quickly. */
 	int client_fd;
 	/* The downstream call, borrowed until the first `wake`; or NULL. If its client leaves while
-	 * a write is still unsent, failover ends the request with IO. */
+	 * a write is still unsent, failover ends the request with IO. Nor do pings prolong it. */
 	const struct ary_call *call;
 	/* The downstream client's permissions, borrowed until `wake`; or NULL. If they are revoked,
 	 * the request ends with CANCELLED. */

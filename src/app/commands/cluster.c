@@ -243,6 +243,8 @@ static enum ary_exit send_request(const struct ary_config *config, enum ary_meth
 	if (ary_endpoint_open(config, config->running_server, config->health_timeout_ms, &server,
 			      &err) != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s", err.text);
+	if (!config->is_set[ARY_OPTION_health_timeout_ms])
+		ary_endpoint_prefetch(&server, NULL, NULL);
 	if (ary_transfer_run(&transfer, &server, &request, &err) == ARY_OK) {
 		code = show(config, &transfer);
 		if (code == ARY_EXIT_OK && method == ARY_POST)

@@ -292,6 +292,8 @@ static enum ary_exit run(struct lock *lock, const char *name)
 			   lock->lease.server.addresses.count;
 	lock->request_ms = ary_min_u64(1 + lock->request_ms, REQUEST_MS_MAX);
 	lock->lease.server.timeout_ms = lock->request_ms;
+	lock->stop_ms = UINT64_MAX;
+	ary_endpoint_prefetch(&lock->lease.server, should_stop, lock);
 	status = acquire(lock);
 	number = ary_supervisor_take_signal();
 	if (number != 0)

@@ -7,6 +7,7 @@
 #include "app/jwks/freshness.h"
 #include "base/number.h"
 #include "env/env.h"
+#include "http/upstream/dial.h"
 #include "http/upstream/trust.h"
 #include "net/ca_bundle.h"
 #include "net/socket.h"
@@ -91,16 +92,21 @@ static size_t on_body(const char *data, size_t size, size_t count, void *context
 	return ary_buf_append(&download->body, bytes) ? bytes.size : 0;
 }
 
+static bool should_stop(void *context)
+{
+	const struct ary_download *download = context;
+
+	return !download->goes_on(download->context);
+}
+
 static int on_progress(void *context, curl_off_t down_total, curl_off_t down, curl_off_t up_total,
 		       curl_off_t up)
 {
-	struct ary_download *download = context;
-
 	(void)down_total;
 	(void)down;
 	(void)up_total;
 	(void)up;
-	return !download->goes_on(download->context);
+	return should_stop(context);
 }
 
 static enum ary_status configure(CURL *curl, struct ary_download *download, struct ary_error *err)
@@ -109,9 +115,6 @@ static enum ary_status configure(CURL *curl, struct ary_download *download, stru
 	enum ary_status status = ARY_OK;
 
 	curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https");
-	curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
-	/* Otherwise a slow name server would outlast the deadline, and delay a shutdown. */
-	curl_easy_setopt(curl, CURLOPT_QUICK_EXIT, 1L);
 	curl_easy_setopt(curl, CURLOPT_USERAGENT, "aryavarth/" PACKAGE_VERSION);
 	curl_easy_setopt(curl, CURLOPT_ACCEPT_ENCODING, "gzip");
 	curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, on_header);
@@ -153,10 +156,19 @@ static enum ary_status request(CURL *curl, struct ary_download *download, const 
 	if (curl_easy_setopt(curl, CURLOPT_PROXY, is_local ? "" : NULL) != CURLE_OK ||
 	    curl_easy_setopt(curl, CURLOPT_URL, url) != CURLE_OK)
 		return fail_memory(err);
-	curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS,
-			 (long)(ary_max_u64(download->deadline_ms, now_ms + 1) - now_ms));
+	uint64_t left_ms = ary_max_u64(download->deadline_ms, now_ms + 1) - now_ms;
+	struct ary_dial_request dial = {
+		.url = url,
+		.is_direct = is_local,
+		.connect_ms = left_ms,
+		.timeout_ms = left_ms,
+		.should_stop = should_stop,
+		.context = download,
+		.reason = reason,
+	};
+
 	curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, reason);
-	code = curl_easy_perform(curl);
+	code = ary_dial_perform(curl, &dial);
 	curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, (char *)NULL);
 	if (download->received_bytes > ARY_DOWNLOAD_BYTES_MAX)
 		return ary_fail(err, ARY_TOO_LARGE, "the response has more than 1 MiB");

@@ -27,9 +27,9 @@ struct ary_download {
 
 	struct ary_buf body;
 	uint64_t fresh_ms; /* see app/jwks/freshness.h */
+	bool has_used_tls; /* the caller may set this, to forbid plain HTTP */
 	/* private */
 	size_t received_bytes;
-	bool has_used_tls;
 };
 
 /* Checks that URL may be downloaded, and that CA_PATH (NULL is fine) can be read. Contacts nobody.

@@ -34,6 +34,7 @@ struct ary_fetcher {
 	struct ary_jwks_copy *copy;
 	struct ary_thread thread;
 	struct ary_buf set_url; /* the `jwks_uri`, with a terminator; empty: none is known */
+	bool set_needs_tls;	/* `set_url` has come over HTTPS */
 	uint64_t rediscover_ms;
 	uint64_t allowed_ms; /* of the next fetch, if a request waits */
 	uint64_t due_ms;     /* of the next fetch otherwise */
@@ -63,24 +64,39 @@ static bool goes_on(void *context)
 	return !ary_jwks_source_is_closed(fetcher->source);
 }
 
-/* Downloads the set. The issuer line's URL has either the set itself or a configuration. */
+static bool needs_discovery(const struct ary_fetcher *fetcher)
+{
+	return fetcher->set_url.size == 0 || now_ms() >= fetcher->rediscover_ms;
+}
+
+/* Downloads the issuer line's URL, which has either a configuration or the set itself. In the
+ * second case, `set_url` is empty afterwards. If the download fails, the last `jwks_uri` serves. */
+static enum ary_status discover(struct ary_fetcher *fetcher, struct ary_download *download,
+				struct ary_error *err)
+{
+	enum ary_status status = ary_download_get(download, fetcher->options.url, err);
+
+	fetcher->rediscover_ms = now_ms() + DISCOVERY_MS;
+	if (status != ARY_OK)
+		return status == ARY_IO && fetcher->set_url.size > 0 &&
+				       now_ms() < download->deadline_ms
+			       ? ARY_OK
+			       : status;
+	fetcher->set_needs_tls = download->has_used_tls;
+	fetcher->set_url.size = 0;
+	status = ary_discovery_read(ary_buf_view(&download->body), fetcher->options.iss,
+				    &fetcher->set_url, err);
+	if (status != ARY_OK)
+		fetcher->set_url.size = 0;
+	return status == ARY_NOT_FOUND ? ARY_OK : status;
+}
+
 static enum ary_status download_set(struct ary_fetcher *fetcher, struct ary_download *download,
 				    struct ary_error *err)
 {
-	enum ary_status status;
-
-	if (fetcher->set_url.size == 0 || now_ms() >= fetcher->rediscover_ms) {
-		fetcher->set_url.size = 0;
-		fetcher->rediscover_ms = now_ms() + DISCOVERY_MS;
-		status = ary_download_get(download, fetcher->options.url, err);
-		if (status != ARY_OK)
-			return status;
-		status = ary_discovery_read(ary_buf_view(&download->body), fetcher->options.iss,
-					    &fetcher->set_url, err);
-		if (status != ARY_OK)
-			return status == ARY_NOT_FOUND ? ARY_OK : status;
-	}
-	status = ary_download_get(download, (const char *)fetcher->set_url.data, err);
+	download->has_used_tls = fetcher->set_needs_tls;
+	enum ary_status status =
+		ary_download_get(download, (const char *)fetcher->set_url.data, err);
 	return status == ARY_OK
 		       ? ARY_OK
 		       : ary_error_wrap(err, status, "%.100s", (const char *)fetcher->set_url.data);
@@ -129,7 +145,6 @@ static void handle_failure(struct ary_fetcher *fetcher, const struct ary_error *
 	uint64_t age_ms = ary_jwks_source_state(fetcher->source).age_ms;
 	char url[ARY_DIAG_QUOTED_BYTES], quoted[ARY_DIAG_QUOTED_BYTES];
 
-	fetcher->set_url.size = 0;
 	(void)ary_diag_quote(fetcher->options.url, url);
 	if (fetcher->has_set && age_ms > ARY_JWKS_AGE_MS_MAX &&
 	    fetcher->options.apply(fetcher->options.context, NULL)) {
@@ -155,10 +170,13 @@ static void fetch(struct ary_fetcher *fetcher)
 		.context = fetcher,
 	};
 	struct ary_error err;
+	bool discovers = needs_discovery(fetcher);
 	enum ary_status status;
 
 	ary_jwks_source_begin(fetcher->source);
-	status = download_set(fetcher, &download, &err);
+	status = discovers ? discover(fetcher, &download, &err) : ARY_OK;
+	if (status == ARY_OK && fetcher->set_url.size > 0)
+		status = download_set(fetcher, &download, &err);
 	if (status == ARY_OK)
 		status = install(fetcher, &download.body, &err);
 	ary_buf_release(&download.body);
@@ -166,6 +184,10 @@ static void fetch(struct ary_fetcher *fetcher)
 		return;
 	if (status != ARY_OK)
 		handle_failure(fetcher, &err);
+	/* The set may have moved. But if two downloads have used up the time, the next fetch
+	 * gives all of it to the set. libcurl may time out a little early. */
+	if (status != ARY_OK && !(discovers && now_ms() + TICK_MS >= download.deadline_ms))
+		fetcher->rediscover_ms = 0;
 	fetcher->has_reported = status == ARY_OK;
 	ary_jwks_source_end(fetcher->source, status == ARY_OK ? NULL : &err);
 	fetcher->allowed_ms = now_ms() + ARY_FRESHNESS_MS_MIN;

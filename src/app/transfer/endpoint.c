@@ -10,6 +10,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "env/input.h"
+#include "http/upstream/dial.h"
 
 enum ary_status ary_endpoint_open(const struct ary_config *config, const char *url,
 				  uint64_t timeout_ms, struct ary_endpoint *out,
@@ -35,6 +36,25 @@ void ary_endpoint_close(struct ary_endpoint *server)
 {
 	ary_address_set_release(&server->addresses);
 	curl_global_cleanup();
+}
+
+void ary_endpoint_prefetch(const struct ary_endpoint *server, bool (*should_stop)(void *context),
+			   void *context)
+{
+	char reason[CURL_ERROR_SIZE];
+
+	for (size_t i = server->addresses.count; i-- > 0;) {
+		const struct ary_dial_request request = {
+			.url = server->addresses.urls[i].base,
+			.is_direct = server->direct,
+			.connect_ms = i == 0 ? ARY_DIAL_LOOKUP_MS : 0,
+			.should_stop = should_stop,
+			.context = context,
+			.reason = reason,
+		};
+
+		ary_dial_prefetch(&request);
+	}
 }
 
 static size_t current_index(const struct ary_endpoint *server)

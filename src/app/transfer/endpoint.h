@@ -42,6 +42,12 @@ void ary_endpoint_close(struct ary_endpoint *server);
 ARY_MUST_CHECK enum ary_status ary_endpoint_copy(const struct ary_endpoint *server,
 						 struct ary_endpoint *out, struct ary_error *err);
 
+/* DNS prefetch, for a command whose timeouts are too short for a slow name server. Starts to look
+ * up all addresses of SERVER, and waits a few seconds for the first, or until SHOULD_STOP (may be
+ * NULL) returns true for CONTEXT. */
+void ary_endpoint_prefetch(const struct ary_endpoint *server, bool (*should_stop)(void *context),
+			   void *context);
+
 /* Adds the address BASE to SERVER, with the credentials of the current address. */
 void ary_endpoint_add(struct ary_endpoint *server, const char *base);
 

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "api/proxy/failover.h"
 #include "app/command.h"
 #include "app/transfer/health.h"
 #include "app/transfer/transfer_private.h"
@@ -49,31 +50,55 @@ static bool ping(struct ary_transfer *transfer, const struct ary_endpoint *serve
 
 	brief.timeout_ms = timeout_ms;
 	enum ary_status status = ary_transfer_attempt(transfer, &brief, &livez, 0, err);
+	/* The lookup goes on, and the C library asks the second name server after 5 seconds. */
+	if (transfer->is_unresolved && server->timeout_ms > timeout_ms)
+		status = ary_transfer_attempt(transfer, &brief, &livez, 0, err);
 	transfer->server = server;
 	transfer->is_frozen = ary_transfer_has_timed_out(transfer);
 	return status == ARY_OK ||
 	       !(transfer->is_frozen || transfer->was_stopped || transfer->times_sent == 0);
 }
 
+/* Pings the node of the running attempt TRANSFER, on another connection. */
+static void ping_beside(struct ary_transfer *transfer, uint64_t timeout_ms)
+{
+	struct ary_error err;
+
+	if (transfer->pinger == NULL)
+		transfer->pinger = ARY_NEW(struct ary_transfer);
+	transfer->has_missed_ping =
+		!ping(transfer->pinger, transfer->server, &transfer->request, timeout_ms, &err) &&
+		transfer->pinger->is_frozen;
+	transfer->pinged_ms = ary_command_now_ms();
+}
+
 bool ary_transfer_finds_frozen(struct ary_transfer *transfer)
 {
 	uint64_t silent_ms = ary_command_now_ms() -
 			     ary_max_u64(transfer->progress_ms, transfer->pinged_ms);
-	struct ary_error err;
 
 	if (transfer->progress_ms >= transfer->pinged_ms)
 		transfer->has_missed_ping = false;
 	if (transfer->has_missed_ping)
 		return silent_ms >= CATCH_UP_MS;
-	if (silent_ms < SILENCE_MS_MAX)
-		return false;
-	if (transfer->pinger == NULL)
-		transfer->pinger = ARY_NEW(struct ary_transfer);
-	transfer->has_missed_ping = !ping(transfer->pinger, transfer->server, &transfer->request,
-					  transfer->ping_ms, &err) &&
-				    transfer->pinger->is_frozen;
-	transfer->pinged_ms = ary_command_now_ms();
+	if (silent_ms >= SILENCE_MS_MAX)
+		ping_beside(transfer, transfer->ping_ms);
 	return false;
+}
+
+bool ary_transfer_finds_busy(struct ary_transfer *transfer)
+{
+	const struct ary_endpoint *server = transfer->server;
+	uint64_t now_ms = ary_command_now_ms();
+
+	if (!ary_transfer_is_write(transfer) || transfer->times_sent == 0 ||
+	    server->config->is_set[ARY_OPTION_timeout_ms] ||
+	    server->timeout_ms != server->config->timeout_ms ||
+	    now_ms - transfer->progress_ms >= ARY_FAILOVER_BUSY_MS)
+		return false;
+	if (transfer->pinged_ms == 0 || now_ms - transfer->pinged_ms >= SILENCE_MS_MAX)
+		ping_beside(transfer, PING_MS_MAX);
+	return transfer->pinger->status == 200;
 }
 
 static bool needs_ping(const char *base)

@@ -12,6 +12,7 @@
 #include "app/transfer/transfer_private.h"
 #include "base/etag.h"
 #include "base/number.h"
+#include "http/upstream/dial.h"
 #include "net/socket.h"
 
 enum {
@@ -26,6 +27,13 @@ enum {
 	 * it. */
 	IDLE_SECONDS_MAX = 30,
 };
+
+/* Whether REQUEST may take arbitrarily long, so that only its time without progress is limited. */
+static bool may_take_long(const struct ary_transfer_request *request)
+{
+	return request->source != NULL || request->sink != NULL ||
+	       request->body.size > SHORT_BYTES_MAX;
+}
 
 /* ---- libcurl callbacks ---- */
 
@@ -89,6 +97,16 @@ static size_t supply_body(char *out, size_t size, size_t count, void *context)
 	return CURL_READFUNC_ABORT;
 }
 
+static bool should_stop(void *context)
+{
+	struct ary_transfer *transfer = context;
+	const struct ary_transfer_request *request = &transfer->request;
+
+	if (request->should_stop != NULL && request->should_stop(request->sink_context))
+		transfer->was_stopped = true;
+	return transfer->was_stopped;
+}
+
 /* Progress callback: libcurl calls it about once a second, except while the source or the sink
  * runs. Aborts a transfer that is cancelled or has stalled, or whose node is frozen. libcurl's own
  * low-speed limit is not used: it counts the time in source and sink, and treats one byte every few
@@ -97,7 +115,6 @@ static int watch_progress(void *context, curl_off_t get_total, curl_off_t got, c
 			  curl_off_t put)
 {
 	struct ary_transfer *transfer = context;
-	const struct ary_transfer_request *request = &transfer->request;
 	uint64_t now_ms = ary_command_now_ms();
 	uint64_t bytes = (uint64_t)got + (uint64_t)put;
 
@@ -106,11 +123,11 @@ static int watch_progress(void *context, curl_off_t get_total, curl_off_t got, c
 	if (bytes != transfer->progress_bytes || transfer->progress_ms == 0)
 		transfer->progress_ms = now_ms;
 	transfer->progress_bytes = bytes;
-	transfer->has_stalled = now_ms - transfer->progress_ms > transfer->server->timeout_ms;
+	transfer->has_stalled =
+		now_ms - transfer->progress_ms > transfer->server->timeout_ms &&
+		!(may_take_long(&transfer->request) && ary_transfer_finds_busy(transfer));
 	transfer->is_frozen = transfer->ping_ms > 0 && ary_transfer_finds_frozen(transfer);
-	if (request->should_stop != NULL && request->should_stop(request->sink_context))
-		transfer->was_stopped = true;
-	return transfer->has_stalled || transfer->was_stopped || transfer->is_frozen;
+	return should_stop(transfer) || transfer->has_stalled || transfer->is_frozen;
 }
 
 /* libcurl calls this before each attempt to send the request. Refuses to resend a write. */
@@ -216,25 +233,10 @@ static void set_method(struct ary_transfer *transfer)
 		curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, "PATCH");
 }
 
-/* Whether REQUEST may take arbitrarily long, so that only its time without progress is limited. */
-static bool may_take_long(const struct ary_transfer_request *request)
+static void set_progress_callback(struct ary_transfer *transfer)
 {
-	return request->source != NULL || request->sink != NULL ||
-	       request->body.size > SHORT_BYTES_MAX;
-}
-
-static void set_timeout(struct ary_transfer *transfer)
-{
-	long timeout_ms = (long)transfer->server->timeout_ms;
-
-	if (may_take_long(&transfer->request))
-		curl_easy_setopt(transfer->curl, CURLOPT_CONNECTTIMEOUT_MS, timeout_ms);
-	else
-		curl_easy_setopt(transfer->curl, CURLOPT_TIMEOUT_MS, timeout_ms);
-	if (transfer->ping_ms > 0)
-		curl_easy_setopt(transfer->curl, CURLOPT_CONNECTTIMEOUT_MS,
-				 (long)transfer->ping_ms);
-	else if (!may_take_long(&transfer->request) && transfer->request.should_stop == NULL)
+	if (transfer->ping_ms == 0 && !may_take_long(&transfer->request) &&
+	    transfer->request.should_stop == NULL)
 		return;
 	curl_easy_setopt(transfer->curl, CURLOPT_NOPROGRESS, 0L);
 	curl_easy_setopt(transfer->curl, CURLOPT_XFERINFOFUNCTION, watch_progress);
@@ -249,15 +251,10 @@ static void set_common_options(struct ary_transfer *transfer)
 	curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https");
 	curl_easy_setopt(curl, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
 	curl_easy_setopt(curl, CURLOPT_PATH_AS_IS, 1L);
-	set_timeout(transfer);
-	curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
-	/* Otherwise libcurl waits for its resolver thread after a timeout. */
-	curl_easy_setopt(curl, CURLOPT_QUICK_EXIT, 1L);
+	set_progress_callback(transfer);
 	curl_easy_setopt(curl, CURLOPT_MAXAGE_CONN, (long)IDLE_SECONDS_MAX);
 	/* has_sound_connection sees only the last connection, so keep no other. */
 	curl_easy_setopt(curl, CURLOPT_MAXCONNECTS, 1L);
-	/* A server may come back under its name with another IP address, as a pod does. */
-	curl_easy_setopt(curl, CURLOPT_DNS_CACHE_TIMEOUT, 0L);
 	if (server->direct)
 		curl_easy_setopt(curl, CURLOPT_PROXY, "");
 	curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, transfer->reason);
@@ -301,6 +298,7 @@ static void reset(struct ary_transfer *transfer)
 	transfer->pinged_ms = 0;
 	transfer->has_missed_ping = false;
 	transfer->is_frozen = false;
+	transfer->is_unresolved = false;
 	transfer->has_streamed = false;
 	transfer->was_stopped = false;
 	transfer->has_node_failed = false;
@@ -458,6 +456,16 @@ enum ary_status ary_transfer_attempt(struct ary_transfer *transfer,
 				     const struct ary_transfer_request *request, uint64_t ping_ms,
 				     struct ary_error *err)
 {
+	struct ary_dial_request dial = {
+		.url = server->url.base,
+		.is_direct = server->direct,
+		.connect_ms = ping_ms > 0 ? ping_ms : server->timeout_ms,
+		.timeout_ms = may_take_long(request) ? 0 : server->timeout_ms,
+		.should_stop = should_stop,
+		.context = transfer,
+		.reason = transfer->reason,
+	};
+
 	transfer->ping_ms = ping_ms;
 	enum ary_status status = begin(transfer, server, request, err);
 
@@ -465,7 +473,8 @@ enum ary_status ary_transfer_attempt(struct ary_transfer *transfer,
 		return status;
 	if (!has_sound_connection(transfer->curl))
 		curl_easy_setopt(transfer->curl, CURLOPT_FRESH_CONNECT, 1L);
-	transfer->result = curl_easy_perform(transfer->curl);
+	transfer->result = ary_dial_perform(transfer->curl, &dial);
+	transfer->is_unresolved = dial.is_unresolved;
 	status = finish(transfer, err);
 	transfer->has_node_failed = status != ARY_OK && has_node_failed(transfer);
 	return status;

@@ -19,7 +19,9 @@
  *
  * Timeouts: the endpoint's `timeout_ms` limits the whole request. If a body is streamed (from a
  * source callback, or to a sink callback) or is long, `timeout_ms` limits the time without progress
- * instead. Time spent in these callbacks does not count.
+ * instead. Time spent in these callbacks does not count. A cluster on slow links may need a minute
+ * to commit such a body. So unless the user has set --timeout-ms, such a write goes on for up to
+ * two minutes without progress, while the node answers pings.
  *
  * Threads: one for each transfer.
  * Limits: at most 64 KiB of a reply are buffered; a reply that goes to a sink has no limit. */
@@ -98,6 +100,7 @@ struct ary_transfer {
 	uint64_t pinged_ms;   /* when the last of them ended; 0: none has */
 	bool has_missed_ping; /* it got no reply, and no byte has moved since */
 	bool is_frozen;	      /* a missed ping has ended the attempt */
+	bool is_unresolved;   /* the attempt has timed out in its DNS lookup */
 	struct ary_transfer *pinger; /* owned; sends those pings. May be NULL */
 	bool has_streamed;	     /* the request's source or sink has been called */
 	struct curl_slist *fields;

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "api/auth/tokens.h"
+#include "api/proxy/failover.h"
 #include "base/alloc.h"
 #include "base/memory/pressure.h"
 #include "base/number.h"
@@ -143,6 +144,9 @@ static uint64_t timeout_ms(const struct ary_upstream_transfer *transfer)
 {
 	uint64_t limit_ms = transfer->request.timeout_ms;
 
+	/* The lookup has a limit of its own. Only a request in a hurry, a ping, ends before it. */
+	if (transfer->is_resolving && limit_ms >= ARY_FAILOVER_TIMEOUT_MS)
+		return UINT64_MAX;
 	return transfer->has_begun ? ary_max_u64(limit_ms, IDLE_MS) : limit_ms;
 }
 
@@ -150,6 +154,16 @@ static bool is_abandoned(const struct ary_upstream_transfer *transfer)
 {
 	return transfer->has_client_left &&
 	       transfer->active_ms + CHECK_MS <= transfer->loop->now_ms;
+}
+
+static void ping_if_silent(const struct ary_upstream_transfer *transfer)
+{
+	/* While the server drains, `expire` runs in each iteration. */
+	bool is_due = transfer->loop->check_ms <= transfer->loop->now_ms;
+	struct ary_upstream_transfer *ping = is_due ? ary_upstream_make_ping(transfer) : NULL;
+
+	if (ping != NULL)
+		begin_turn(ping);
 }
 
 /* Ends the transfers that have timed out, whose client has left or lost its permissions, whose CA
@@ -174,10 +188,16 @@ static void expire(struct ary_upstream_loop *loop, bool wants_drain, bool wants_
 		else if (ary_upstream_transfer_is_untrusted(transfer))
 			ary_upstream_transfer_end(transfer, ARY_IO, "the trusted CAs have changed");
 		else if (transfer->turn == ARY_TURN_UPSTREAM &&
-			 transfer->active_ms + timeout_ms(transfer) <= loop->now_ms)
-			ary_upstream_transfer_end(transfer, ARY_IO, "the shard does not respond");
+			 ary_upstream_transfer_silent_ms(transfer) >= timeout_ms(transfer))
+			ary_upstream_transfer_end(transfer, ARY_IO,
+						  transfer->is_resolving
+							  ? "the name server does not respond"
+							  : "the shard does not respond");
+		else
+			ping_if_silent(transfer);
 	}
-	loop->check_ms = loop->now_ms + CHECK_MS;
+	if (loop->check_ms <= loop->now_ms)
+		loop->check_ms = loop->now_ms + CHECK_MS;
 }
 
 static int wait_ms(struct ary_upstream_loop *loop)
@@ -186,6 +206,8 @@ static int wait_ms(struct ary_upstream_loop *loop)
 					LIST_EMPTY(&loop->transfers) ? UINT64_MAX : loop->check_ms);
 	bool may_wait;
 
+	if (!LIST_EMPTY(&loop->resolving))
+		until_ms = ary_min_u64(until_ms, loop->resolve_ms);
 	ary_mutex_lock(&loop->lock);
 	may_wait = loop->queued == NULL;
 	loop->is_waiting = may_wait;
@@ -219,8 +241,8 @@ static bool turn(struct ary_upstream_loop *loop)
 		handle_event(loop, &events[i]);
 	handle_queued(queued);
 	ary_upstream_run_curl(loop);
-	if (wants_drain || loop->check_ms <= loop->now_ms)
-		expire(loop, wants_drain, wants_abort);
+	if (wants_drain || wants_stop || loop->check_ms <= loop->now_ms)
+		expire(loop, wants_drain, wants_abort || wants_stop);
 	handle_touched(loop);
 	return !wants_stop;
 }

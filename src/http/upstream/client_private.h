@@ -10,8 +10,10 @@
 #include <sys/queue.h>
 
 #include "api/proxy/spares.h"
+#include "base/number.h"
 #include "env/thread.h"
 #include "http/upstream/client.h"
+#include "http/upstream/dial.h"
 #include "http/upstream/pool.h"
 #include "net/poller.h"
 
@@ -47,6 +49,11 @@ struct ary_upstream_transfer {
 	enum ary_upstream_turn turn;
 	LIST_ENTRY(ary_upstream_transfer) link; /* in `transfers` of the loop, while `is_listed` */
 	struct ary_upstream_transfer *next_touched;
+	LIST_ENTRY(ary_upstream_transfer) ping_link; /* in `pings` of the loop, if this is one */
+	LIST_ENTRY(ary_upstream_transfer) dial_link; /* in `resolving`, while `is_resolving` */
+	struct ary_dial *dial;			     /* owned; NULL: libcurl has needed no lookup */
+	bool needs_lookup; /* libcurl is aborting the transfer for `dial` */
+	bool is_resolving;
 	bool is_listed;
 	bool is_touched;
 	/* The socket of the client whose request is proxied. Polled while `client.transfer` is
@@ -63,6 +70,7 @@ struct ary_upstream_transfer {
 	unsigned times_sent;
 	bool must_restart;  /* libcurl has chosen a stale connection, and has sent nothing */
 	uint64_t active_ms; /* when the other shard last received or sent something */
+	uint64_t alive_ms;  /* when it last answered a ping for this transfer */
 	bool is_paused;	    /* libcurl is paused until the api layer calls `submit` again */
 	bool has_reply;	    /* the head of a reply has arrived, perhaps of an interim one */
 	bool is_short;	    /* the reply is small enough to be buffered whole */
@@ -101,14 +109,27 @@ struct ary_upstream_loop {
 	bool has_had_bundle; /* idle connections may have such a copy */
 	size_t idle_max;     /* the most idle connections, and the most spare handles */
 	LIST_HEAD(ary_transfer_list, ary_upstream_transfer) transfers;
+	struct ary_transfer_list resolving; /* the transfers that wait for a DNS lookup */
+	struct ary_transfer_list pings;
 	struct ary_upstream_transfer *touched; /* transfers with activity in this iteration */
 	uint64_t now_ms;
 	uint64_t curl_ms; /* when libcurl wants to be called */
 	uint64_t check_ms;
+	uint64_t resolve_ms; /* when to poll the lookups of `resolving` */
 };
 
 /* Notes activity on TRANSFER: restarts its timeout, and adds it to `touched`. */
 void ary_upstream_transfer_touch(struct ary_upstream_transfer *transfer);
+
+static inline uint64_t ary_upstream_transfer_silent_ms(const struct ary_upstream_transfer *transfer)
+{
+	return ary_less_u64(transfer->loop->now_ms,
+			    ary_max_u64(transfer->active_ms, transfer->alive_ms));
+}
+
+/* Returns a ping if TRANSFER needs one now, or else NULL. The caller starts the ping, which frees
+ * itself when it ends. */
+struct ary_upstream_transfer *ary_upstream_make_ping(const struct ary_upstream_transfer *transfer);
 
 /* Starts TRANSFER in libcurl. False: out of memory. */
 ARY_MUST_CHECK bool ary_upstream_transfer_start(struct ary_upstream_transfer *transfer);

@@ -167,6 +167,25 @@ static int count_sending(void *context, char *their_address, char *our_address, 
 	return CURL_PREREQFUNC_OK;
 }
 
+/* libcurl calls this before a DNS lookup. Aborts the transfer, once, for a lookup by dial.h. */
+static int begin_lookup(void *resolver, void *reserved, void *context)
+{
+	struct ary_upstream_transfer *transfer = transfer_of(context);
+
+	(void)resolver;
+	(void)reserved;
+	if (transfer->dial != NULL)
+		return transfer->needs_lookup;
+	struct ary_dial *dial = ary_try_alloc(sizeof(*dial));
+	transfer->needs_lookup = dial != NULL &&
+				 ary_dial_init(dial, (const char *)transfer->request.url.data);
+	if (transfer->needs_lookup)
+		transfer->dial = dial;
+	else
+		free(dial);
+	return transfer->needs_lookup;
+}
+
 /* libcurl's socket callback. An error is never returned, because libcurl would then abort all
  * transfers. CURL may be an internal handle of libcurl. */
 static int watch(CURL *curl, curl_socket_t fd, int what, void *context, void *assigned)
@@ -202,11 +221,7 @@ static void set_common_options(struct ary_upstream_handle *handle)
 	curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https");
 	curl_easy_setopt(curl, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
 	curl_easy_setopt(curl, CURLOPT_NOPROXY, "*");
-	curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
-	/* libcurl does each DNS lookup in a separate thread. Without QUICK_EXIT, it joins that
-	 * thread when the request ends, and all other requests stall until the name server has
-	 * answered. */
-	curl_easy_setopt(curl, CURLOPT_QUICK_EXIT, 1L);
+	ary_dial_set_options(curl);
 	curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT_MS, (long)CONNECT_MS);
 	curl_easy_setopt(curl, CURLOPT_MAXAGE_CONN, (long)IDLE_SECONDS_MAX);
 	curl_easy_setopt(curl, CURLOPT_MAXLIFETIME_CONN, (long)CONNECTION_SECONDS_MAX);
@@ -218,6 +233,8 @@ static void set_common_options(struct ary_upstream_handle *handle)
 	curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, write_header);
 	curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, write_body);
 	curl_easy_setopt(curl, CURLOPT_PREREQFUNCTION, count_sending);
+	curl_easy_setopt(curl, CURLOPT_RESOLVER_START_FUNCTION, begin_lookup);
+	curl_easy_setopt(curl, CURLOPT_RESOLVER_START_DATA, handle);
 	curl_easy_setopt(curl, CURLOPT_READDATA, handle);
 	curl_easy_setopt(curl, CURLOPT_HEADERDATA, handle);
 	curl_easy_setopt(curl, CURLOPT_WRITEDATA, handle);
@@ -355,6 +372,8 @@ bool ary_upstream_transfer_start(struct ary_upstream_transfer *transfer)
 	handle->transfer = transfer;
 	handle->reason[0] = '\0';
 	set_method(handle, request);
+	if (transfer->dial != NULL)
+		curl_easy_setopt(handle->curl, CURLOPT_RESOLVE, &transfer->dial->entry);
 	return set_headers(handle, &request->fields) && set_url(handle, &request->url) &&
 	       curl_easy_setopt(handle->curl, CURLOPT_REQUEST_TARGET,
 				(const char *)request->target.data) == CURLE_OK &&
@@ -376,6 +395,11 @@ static void remove_handle(struct ary_upstream_transfer *transfer)
 	struct ary_upstream_handle *handle = transfer->handle;
 
 	curl_multi_remove_handle(loop->multi, handle->curl);
+	if (transfer->dial != NULL)
+		curl_easy_setopt(handle->curl, CURLOPT_RESOLVE, (struct curl_slist *)NULL);
+	if (transfer->is_resolving)
+		LIST_REMOVE(transfer, dial_link);
+	transfer->is_resolving = false;
 	loop->bundles -= transfer->has_bundle;
 	ary_budget_give(loop->slots, transfer->has_slot);
 	handle->transfer = NULL;
@@ -393,6 +417,8 @@ void ary_upstream_transfer_detach(struct ary_upstream_transfer *transfer)
 	transfer->is_listed = false;
 	if (transfer->handle != NULL)
 		remove_handle(transfer);
+	free(transfer->dial);
+	transfer->dial = NULL;
 }
 
 /* A failed write becomes UNCERTAIN if its whole body was sent: the other shard may have applied
@@ -413,11 +439,12 @@ void ary_upstream_transfer_end(struct ary_upstream_transfer *transfer, enum ary_
 	ary_upstream_transfer_touch(transfer);
 }
 
-/* Starts TRANSFER again on another connection. Each restart has closed a connection of the pool,
- * and a new connection causes none, so the restarts end. */
+/* Starts TRANSFER again on another connection. The restarts end: one follows the DNS lookup, each
+ * other has closed a connection of the pool, and a new connection causes none. */
 static void restart(struct ary_upstream_transfer *transfer)
 {
 	transfer->must_restart = false;
+	transfer->needs_lookup = false;
 	remove_handle(transfer);
 	if (!ary_upstream_transfer_start(transfer))
 		ary_upstream_transfer_end(transfer, ARY_NO_MEMORY, "no memory for a request");
@@ -507,6 +534,23 @@ static void complete(const struct ary_upstream_handle *handle, CURLcode code)
 							    : curl_easy_strerror(code));
 }
 
+static void poll_lookups(struct ary_upstream_loop *loop)
+{
+	for (struct ary_upstream_transfer *transfer = LIST_FIRST(&loop->resolving), *next;
+	     transfer != NULL; transfer = next) {
+		CURLcode code =
+			ary_dial_poll(transfer->dial, ARY_DIAL_LOOKUP_MS, transfer->handle->reason);
+
+		next = LIST_NEXT(transfer, dial_link);
+		transfer->must_restart = code == CURLE_OK;
+		if (code == CURLE_AGAIN)
+			continue;
+		ary_upstream_transfer_touch(transfer);
+		complete(transfer->handle, code);
+	}
+	loop->resolve_ms = loop->now_ms + ARY_DIAL_POLL_MS;
+}
+
 /* Lets libcurl handle its due timeouts, and ends the transfers that it has completed. The timeouts
  * are handled in a loop, because libcurl may ask for an immediate one several times in a row. */
 void ary_upstream_run_curl(struct ary_upstream_loop *loop)
@@ -523,8 +567,14 @@ void ary_upstream_run_curl(struct ary_upstream_loop *loop)
 	}
 	while ((message = curl_multi_info_read(loop->multi, &count)) != NULL) {
 		curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &handle);
-		complete(handle, message->data.result);
+		handle->transfer->is_resolving = handle->transfer->needs_lookup;
+		if (handle->transfer->is_resolving)
+			LIST_INSERT_HEAD(&loop->resolving, handle->transfer, dial_link);
+		else
+			complete(handle, message->data.result);
 	}
+	if (loop->resolve_ms <= loop->now_ms)
+		poll_lookups(loop);
 }
 
 void ary_upstream_close_curl(struct ary_upstream_loop *loop)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a command looks up the server's name for each new connection, and waits for no name
- * server beyond a timeout. It sends no write on a connection that the server has closed. */
+ * server beyond a timeout. It sends no write on a connection that the server has closed. A long
+ * write waits for a busy server. */
 /* Tier: tsan */
 #include "app/transfer/transfer.h"
 
@@ -128,4 +129,75 @@ TEST(a_write_avoids_a_closed_connection)
 	ary_transfer_release(&transfer);
 	ary_endpoint_close(&server);
 	stub_end(stub);
+}
+
+static void answer_only_pings(void *context, const struct stub_request *request,
+			      struct stub_reply *reply)
+{
+	if (strcmp(request->target, "/livez") != 0) {
+		reply->hangs = true;
+		return;
+	}
+	stub_respond(reply,
+		     atomic_fetch_add((atomic_uint *)context, 1) == 0 ? "200 OK"
+								      : "502 Bad Gateway",
+		     "", "");
+}
+
+/* Returns how many pings a streamed write sends until it times out. Only the first succeeds. */
+static unsigned count_pings(bool has_timeout_flag)
+{
+	struct ary_buf body = {0};
+	const struct ary_transfer_request request = {
+		.method = ARY_POST,
+		.path = "/changes",
+		.sink = ary_transfer_append,
+		.sink_context = &body,
+	};
+	atomic_uint pings = 0;
+	struct stub *stub = stub_start(answer_only_pings, &pings);
+	struct ary_transfer transfer = {.curl = NULL};
+	struct ary_config own = config;
+	struct ary_endpoint server;
+	char url[64];
+
+	own.timeout_ms = 1900;
+	own.is_set[ARY_OPTION_timeout_ms] = has_timeout_flag;
+	snprintf(url, sizeof(url), "http://127.0.0.1:%d", stub_port(stub));
+	assert_int_equal(ary_endpoint_open(&own, url, own.timeout_ms, &server, NULL), ARY_OK);
+	server.direct = true;
+	assert_int_equal(ary_transfer_run(&transfer, &server, &request, NULL), ARY_UNCERTAIN);
+	ary_transfer_release(&transfer);
+	ary_endpoint_close(&server);
+	stub_end(stub);
+	return atomic_load(&pings);
+}
+
+TEST(pings_prolong_only_the_default_timeout)
+{
+	assert_int_equal(count_pings(false), 2);
+	assert_int_equal(count_pings(true), 0);
+}
+
+static bool end_lookup(void *context)
+{
+	bool *has_ended = context;
+
+	if (!*has_ended)
+		sem_post(&may_resolve);
+	*has_ended = true;
+	return false;
+}
+
+TEST(a_prefetch_outlasts_the_timeout)
+{
+	struct ary_endpoint server;
+	bool has_ended = false;
+
+	assert_int_equal(sem_init(&may_resolve, 0, 0) | sem_init(&has_resolved, 0, 0), 0);
+	assert_int_equal(ary_endpoint_open(&config, "http://" SLOW_NAME, 1, &server, NULL), ARY_OK);
+	server.direct = true;
+	ary_endpoint_prefetch(&server, end_lookup, &has_ended);
+	assert_int_equal(sem_trywait(&has_resolved), 0);
+	ary_endpoint_close(&server);
 }
