@@ -61,6 +61,8 @@ static void run(void *context)
 			call, ary_fail(&err, ARY_BUSY, "the client has disconnected"), &err);
 	else if (!ary_shed_applies(call) || ary_shed_check_cold(api, call) == ARY_STEP_GO_ON)
 		(void)cold->resume(api, call);
+	if (cold->charge.was_refused && call->response.status == 503 && ary_shed_applies(call))
+		ary_shed_note(api, "memory");
 	call->wake(call);
 }
 

@@ -46,8 +46,7 @@ uint64_t ary_shed_count(const struct ary_shed *shed)
 	return atomic_load(&shed->count);
 }
 
-/* Sheds CALL, which has waited for RESOURCE. */
-static enum ary_step refuse(struct ary_api *api, struct ary_call *call, const char *resource)
+void ary_shed_note(struct ary_api *api, const char *resource)
 {
 	struct ary_shed *shed = api->shed;
 	uint64_t count = atomic_fetch_add(&shed->count, 1) + 1;
@@ -60,6 +59,12 @@ static enum ary_step refuse(struct ary_api *api, struct ary_call *call, const ch
 			 "resource=%s total=%" PRIu64 " hint=\"the server is overloaded, and some "
 			 "reads get 503; send fewer or smaller reads, or add capacity\"",
 			 resource, count);
+}
+
+/* Sheds CALL, which has waited for RESOURCE. */
+static enum ary_step refuse(struct ary_api *api, struct ary_call *call, const char *resource)
+{
+	ary_shed_note(api, resource);
 	return ary_problem_respond(call, ARY_PROBLEM_OVERLOADED, "too many reads wait for the %s",
 				   resource);
 }

@@ -23,6 +23,9 @@ void ary_shed_destroy(struct ary_shed *shed);
 /* How many reads were shed so far. */
 uint64_t ary_shed_count(const struct ary_shed *shed);
 
+/* Counts and logs a read that got 503 `overloaded` for lack of RESOURCE. */
+void ary_shed_note(struct ary_api *api, const char *resource);
+
 /* The queue of one event loop. Starts all zero. Threads: the loop's. */
 struct ary_shed_queue {
 	struct ary_codel codel;

@@ -40,11 +40,13 @@ enum ary_status ary_charge_raise(struct ary_charge *charge, uint64_t bytes, stru
 	if (charge->budget == NULL || more == 0)
 		return ARY_OK;
 	if (bytes + charge->other_bytes > ARY_CHARGE_SMALL_BYTES && !ary_pressure_admits(more))
-		return ary_fail(err, ARY_BUSY, "other requests use all of the memory");
-	if (!ary_budget_take(charge->budget, more))
+		status = ary_fail(err, ARY_BUSY, "other requests use all of the memory");
+	else if (!ary_budget_take(charge->budget, more))
 		status = overdraw(charge->budget, charge->bytes + charge->other_bytes, more, err);
 	if (status == ARY_OK)
 		charge->bytes = bytes;
+	else
+		charge->was_refused = true;
 	return status;
 }
 

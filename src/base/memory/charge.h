@@ -22,12 +22,13 @@ struct ary_charge {
 	struct ary_budget *budget; /* borrowed; NULL: no limit */
 	uint64_t bytes;
 	uint64_t other_bytes; /* what else the same request holds of `budget`, such as its body */
+	bool was_refused;     /* a raise has failed */
 };
 
 /* Whether a request of BYTES in all is so small that it may overdraw BUDGET now. */
 bool ary_charge_is_exempt(const struct ary_budget *budget, uint64_t bytes);
 
-/* Raises CHARGE to at least BYTES. BUSY: the budget has no room, and CHARGE is unchanged. */
+/* Raises CHARGE to at least BYTES. BUSY: the budget has no room, and `bytes` is unchanged. */
 ARY_MUST_CHECK enum ary_status ary_charge_raise(struct ary_charge *charge, uint64_t bytes,
 						struct ary_error *err);
 

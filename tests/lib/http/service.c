@@ -18,7 +18,7 @@ enum {
 	TIMEOUT_MS = 600000,
 };
 
-static void open_store(struct service *service, uint64_t part_bytes)
+static void open_store(struct service *service, const struct service_options *chosen)
 {
 	struct ary_store_options options;
 
@@ -27,9 +27,10 @@ static void open_store(struct service *service, uint64_t part_bytes)
 	options.path = "store";
 	options.create = true;
 	options.key_bytes_max = KEY_BYTES_MAX;
-	options.value_bytes_max = VALUE_BYTES_MAX;
-	if (part_bytes > 0)
-		options.part_bytes = part_bytes;
+	options.value_bytes_max = chosen->stored_bytes_max > 0 ? chosen->stored_bytes_max
+							       : VALUE_BYTES_MAX;
+	if (chosen->part_bytes > 0)
+		options.part_bytes = chosen->part_bytes;
 	ARY_CHECK(ary_store_open(&options, &service->store, NULL) == ARY_OK);
 	service->replica = ary_replica_solo(service->store);
 }
@@ -101,7 +102,7 @@ void service_start(struct service *service, const struct service_options *option
 	ary_diag_set_level(ARY_DIAG_ERROR);
 	memset(service, 0, sizeof(*service));
 	sim_env_init_durable(&service->sim);
-	open_store(service, options->part_bytes);
+	open_store(service, options);
 	open_api(service, options);
 	open_watchers(service, options->watchers_max);
 	ary_wait_group_init(&service->flight);

@@ -22,6 +22,7 @@ struct service_options {
 	uint64_t watchers_max;	   /* limit for clients of the change feed; 0: none are allowed */
 	unsigned connections_max;  /* connections that the loop accepts; 0: four */
 	uint64_t part_bytes;	   /* size of a large value's parts; 0: the default */
+	uint64_t stored_bytes_max; /* limit for values stored without HTTP; 0: as with HTTP */
 	bool is_library_unknown;   /* pretend that libmicrohttpd has an untested version */
 };
 

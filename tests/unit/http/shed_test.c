@@ -11,10 +11,11 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/memory/memory.h"
 #include "lib/http/service.h"
 #include "lib/test.h"
 
-enum { CLIENTS = 120, TURN_MS = 2 };
+enum { CLIENTS = 120, TURN_MS = 2, LONG_BYTES = 20000 };
 
 #define LIST "GET /keys?prefix=a&include=value"
 
@@ -102,6 +103,7 @@ static int setup(void **state)
 	static const struct sim_cache cache = {is_cached, spend, NULL};
 	const struct service_options options = {.slots = CLIENTS,
 						.connections_max = CLIENTS,
+						.stored_bytes_max = LONG_BYTES,
 						.flight_bytes_max = 64 << 20};
 
 	(void)state;
@@ -168,6 +170,28 @@ TEST(an_overload_is_counted_and_ends_with_the_load)
 	assert_false(is_shed(0));
 	snprintf(metric, sizeof(metric), "\naryavarth_reads_shed_total %d\n", count);
 	assert_non_null(strstr(reply, metric));
+}
+
+TEST(a_read_that_lacks_memory_is_counted)
+{
+	static const char *const reads[] = {LIST, "GET /keys/a", "GET /keys?key=a"};
+	static const uint8_t value[LONG_BYTES];
+	struct ary_write set = {.key = ary_bytes_of("a"), .value = {value, sizeof(value)}};
+	struct ary_budget *budget = ary_api_flight_bytes(service.api);
+
+	assert_int_equal(ary_store_write(service.store, &set), ARY_OK);
+	is_cold = true;
+	ary_memory_set_limit(64 << 20, 0);
+	ary_budget_charge(budget, budget->max);
+	for (size_t i = 0; i < sizeof(reads) / sizeof(reads[0]); i++) {
+		ask(0, reads[i]);
+		assert_true(is_shed(0));
+	}
+	ary_budget_give(budget, budget->max);
+	ary_memory_set_limit(0, 0);
+	ask(0, "GET /metrics");
+	assert_false(is_shed(0));
+	assert_non_null(strstr(reply, "\naryavarth_reads_shed_total 3\n"));
 }
 
 TEST(probes_reports_and_writes_are_not_shed)
