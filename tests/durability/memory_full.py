@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""memory_full.py PROGRAM node|cluster; see memory_full.sh."""
+"""memory_full.py PROGRAM node|undo|cluster; see memory_full.sh."""
 import json
 import sys
 
@@ -63,6 +63,18 @@ def full_node(site):
     node.wait_for_event("memory_has_room").ask("PUT", "/keys/new", "1").expect(201)
 
 
+def undo_in_full_node(site):
+    """The deleted keys sort before those that have taken their memory."""
+    node = site.node("full", *SMALL).serve()
+    old = json_lines({"cmd": "Set", "key": f"-/{i:0900}", "value": "1"} for i in range(8000))
+    good = node.ask("POST", "/changes", old).expect(200).json()["seq"]
+    node.ask("DELETE", "/keys?prefix=-/").expect(200)
+    fill(node)
+    done = site.run("undo", "--at", str(good), "--server", node.url)
+    assert b"sets 8000\n" in done.stdout and b"conflicts 0\n" in done.stdout, done.said
+    assert stats_of(node)["keys"] == 8000
+
+
 def full_cluster(site):
     peers = [next_address() for _ in range(3)]
     nodes = [site.node(f"n{i}", "--peers", ",".join(peers), "--peer-address", peer,
@@ -85,4 +97,4 @@ def full_cluster(site):
 
 
 with Site(sys.argv[1], has_tokens=False) as own:
-    {"node": full_node, "cluster": full_cluster}[sys.argv[2]](own)
+    {"node": full_node, "undo": undo_in_full_node, "cluster": full_cluster}[sys.argv[2]](own)

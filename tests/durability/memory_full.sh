@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: at --memory-bytes, each way to add a key gets 507 memory-full, and the node stays ready.
 # A move and a delete lead out. A backup restores into the same limit. In a cluster the leader
-# decides, and a follower with less memory warns.
+# decides, and a follower with less memory warns. An undo succeeds if its result fits.
 # Tier: plain
 # shellcheck source=tests/lib/python.sh
 . "$(dirname "$0")/../lib/python.sh"
@@ -10,8 +10,8 @@ need_python yaml jsonschema
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 
-for name in node cluster; do
-	[[ $name == node ]] || can_share || continue
-	check "a full $name" "$python" "$top/tests/durability/memory_full.py" "$aryavarth" "$name"
+for name in node undo cluster; do
+	[[ $name != cluster ]] || can_share || continue
+	check "case $name" "$python" "$top/tests/durability/memory_full.py" "$aryavarth" "$name"
 done
 finish

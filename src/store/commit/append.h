@@ -63,6 +63,7 @@ struct ary_append {
 	 * these */
 	uint64_t data_bytes;
 	uint64_t key_bytes;		/* about how much memory the new keys will take */
+	uint64_t freed_key_bytes;	/* and the removed keys will free */
 	uint64_t tombstone_bytes;	/* of Rm and Expire records */
 	uint64_t mark_bytes;		/* bytes of the Mark records */
 	uint64_t overhead_bytes;	/* bytes of the Log and Seal records */

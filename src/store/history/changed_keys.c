@@ -23,6 +23,7 @@ enum ary_status ary_changed_keys_begin(struct ary_changed_keys *keys, struct ary
 	ary_buf_release(&keys->from);
 	keys->from = keys->to;
 	keys->to = (struct ary_buf){0};
+	keys->next_set.size = 0;
 	keys->bytes = 0;
 	keys->now = ary_index_create(&secret);
 	keys->then = ary_index_create(&secret);
@@ -34,6 +35,8 @@ void ary_changed_keys_release(struct ary_changed_keys *keys)
 	empty(keys);
 	ary_buf_release(&keys->from);
 	ary_buf_release(&keys->to);
+	ary_buf_release(&keys->next_set);
+	ary_buf_release(&keys->deferred);
 	if (keys->budget != NULL)
 		ary_budget_give(keys->budget, keys->taken_bytes);
 }
@@ -45,8 +48,23 @@ static bool is_wanted(const struct ary_changed_keys *keys, struct ary_bytes key)
 	return ary_bytes_start_with(key, keys->prefix) &&
 	       ary_store_key_in_prefixes(keys->only, key) &&
 	       (keys->except == NULL || !ary_prefixes_contain(keys->except, key)) &&
-	       ary_bytes_compare(key, ary_buf_view(&keys->from)) >= 0 &&
-	       (keys->to.size == 0 || ary_bytes_compare(key, ary_buf_view(&keys->to)) < 0);
+	       ary_bytes_compare(key, ary_buf_view(&keys->from)) >= 0;
+}
+
+static bool is_set(const struct ary_record *record)
+{
+	return record->op == ARY_OP_SET || ary_archive_is_placeholder(record);
+}
+
+/* Replaces LOWEST by KEY, if LOWEST is empty or sorts after KEY. */
+static enum ary_status keep_lowest(struct ary_buf *lowest, struct ary_bytes key,
+				   struct ary_error *err)
+{
+	if (lowest->size > 0 && ary_bytes_compare(key, ary_buf_view(lowest)) >= 0)
+		return ARY_OK;
+	lowest->size = 0;
+	return ary_buf_append(lowest, key) ? ARY_OK
+					   : ary_fail(err, ARY_NO_MEMORY, "no memory for a key");
 }
 
 /* Receives the first key that an index scan visits. */
@@ -94,7 +112,9 @@ static bool drop_last(struct ary_changed_keys *keys)
 	struct ary_entry old;
 	ary_index_scan(keys->now, &all, copy_first, &last);
 	keys->bytes -= KEY_BYTES + 2 * keys->to.size;
-	return !last.has_failed && ary_index_remove(keys->now, ary_buf_view(&keys->to), &old);
+	return !last.has_failed && ary_index_remove(keys->now, ary_buf_view(&keys->to), &old) &&
+	       (old.location.size == 0 ||
+		keep_lowest(&keys->next_set, ary_buf_view(&keys->to), NULL) == ARY_OK);
 }
 
 /* Puts the change of LINE into INDEX, unless INDEX has a later change of the same key. */
@@ -102,10 +122,9 @@ static enum ary_status put(struct ary_index *index, const struct ary_history_lin
 			   struct ary_error *err)
 {
 	const struct ary_record *record = line->record;
-	bool is_set = record->op == ARY_OP_SET || ary_archive_is_placeholder(record);
 	const struct ary_entry entry = {
 		.seq = record->seq,
-		.location = is_set ? line->location : (struct ary_location){.size = 0},
+		.location = is_set(record) ? line->location : (struct ary_location){.size = 0},
 	};
 	struct ary_entry old;
 	bool had;
@@ -128,6 +147,9 @@ static enum ary_status visit_now(void *context, const struct ary_history_line *l
 	struct ary_changed_keys *keys = context;
 	if (line->record->op == ARY_OP_PART || !is_wanted(keys, line->record->key))
 		return ARY_OK;
+	if (keys->to.size > 0 && ary_bytes_compare(line->record->key, ary_buf_view(&keys->to)) >= 0)
+		return is_set(line->record) ? keep_lowest(&keys->next_set, line->record->key, err)
+					    : ARY_OK;
 	uint64_t count = ary_index_count(keys->now);
 	enum ary_status status = put(keys->now, line, err);
 	if (status != ARY_OK || ary_index_count(keys->now) == count)
@@ -184,4 +206,40 @@ enum ary_status ary_changed_keys_next(struct ary_changed_keys *keys, struct ary_
 		return ary_fail(err, ARY_NOT_FOUND, "no key follows");
 	*now_out = next.entry;
 	return ARY_OK;
+}
+
+/* ---- Visiting keys again ---- */
+
+/* Lets the next range begin at KEY, and empties KEY. */
+static void continue_at(struct ary_changed_keys *keys, struct ary_buf *key)
+{
+	ary_buf_release(&keys->to);
+	keys->to = *key;
+	*key = (struct ary_buf){0};
+}
+
+enum ary_status ary_changed_keys_defer(struct ary_changed_keys *keys, const struct ary_buf *key,
+				       struct ary_error *err)
+{
+	return keep_lowest(&keys->deferred, ary_buf_view(key), err);
+}
+
+enum ary_status ary_changed_keys_skip_deleted(struct ary_changed_keys *keys, bool *has_more_out,
+					      struct ary_error *err)
+{
+	enum ary_status status = ARY_OK;
+	if (!ary_bytes_equal(ary_buf_view(&keys->to), ary_buf_view(&keys->next_set)))
+		status = ary_changed_keys_defer(keys, &keys->to, err);
+	*has_more_out = keys->next_set.size > 0;
+	if (*has_more_out)
+		continue_at(keys, &keys->next_set);
+	return status;
+}
+
+bool ary_changed_keys_rewind(struct ary_changed_keys *keys)
+{
+	if (ary_bytes_compare(ary_buf_view(&keys->deferred), ary_buf_view(&keys->from)) >= 0)
+		return true;
+	continue_at(keys, &keys->deferred);
+	return false;
 }

@@ -36,6 +36,8 @@ struct ary_changed_keys {
 	struct ary_buf from; /* first key of the range, inclusive; empty: no lower bound */
 	/* the first key that did not fit, which ends the range; empty: no upper bound */
 	struct ary_buf to;
+	struct ary_buf next_set; /* the first key from `to` on that may have a value; empty: none */
+	struct ary_buf deferred; /* the first key that must be visited again; empty: none */
 };
 
 /* Empties KEYS, to collect the next range of changed keys. That range begins at `to`, where the
@@ -60,6 +62,21 @@ ARY_MUST_CHECK enum ary_status ary_changed_keys_find_old(struct ary_changed_keys
 ARY_MUST_CHECK enum ary_status ary_changed_keys_next(struct ary_changed_keys *keys,
 						     struct ary_buf *key, struct ary_entry *now_out,
 						     struct ary_error *err);
+
+/* Notes that KEY must be visited again, after ary_changed_keys_rewind. NO_MEMORY. */
+ARY_MUST_CHECK enum ary_status ary_changed_keys_defer(struct ary_changed_keys *keys,
+						      const struct ary_buf *key,
+						      struct ary_error *err);
+
+/* Defers the deleted keys that follow this range. Sets *HAS_MORE_OUT to whether any later key may
+ * have a value. If so, the next range begins at that key. NO_MEMORY. */
+ARY_MUST_CHECK enum ary_status ary_changed_keys_skip_deleted(struct ary_changed_keys *keys,
+							     bool *has_more_out,
+							     struct ary_error *err);
+
+/* Goes back to `deferred`, which must not be empty. True: that key is not before this range, so
+ * visit this range again. False: the next range begins at that key. */
+bool ary_changed_keys_rewind(struct ary_changed_keys *keys);
 
 void ary_changed_keys_release(struct ary_changed_keys *keys);
 

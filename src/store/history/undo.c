@@ -49,6 +49,8 @@ struct ary_history_changes {
 	struct ary_changed_keys keys; /* the keys that have changed since `at` */
 	bool has_keys;		      /* `keys` is filled */
 	struct ary_buf key;	      /* the key that was output last */
+	uint64_t now_ms; /* when the query began; both phases of an undo judge expiry by it */
+	bool is_second_phase;
 	/* A large value whose parts are being written to the output. */
 	struct ary_value value;
 	bool has_value;
@@ -180,6 +182,7 @@ enum ary_status ary_history_changes_open(struct ary_history *history,
 	changes->placements = placements;
 	changes->options = *options;
 	changes->at = at;
+	changes->now_ms = ary_clock_now_ms(history->store);
 	changes->excepted = excepted;
 	changes->keys.except = &changes->excepted;
 	changes->keys.prefix = options->prefix;
@@ -342,34 +345,6 @@ static enum ary_status collect(struct ary_history_changes *changes, struct ary_e
 	return status;
 }
 
-static bool has_same_attributes(const struct ary_attributes *a, const struct ary_attributes *b)
-{
-	return ary_bytes_equal(a->type, b->type) && ary_bytes_equal(a->encoding, b->encoding) &&
-	       ary_bytes_equal(a->meta, b->meta) && a->expires_ms == b->expires_ms;
-}
-
-/* Sets *SAME_OUT to whether A and B have the same bytes. Their parts may differ in size. */
-static enum ary_status compare_bytes(struct ary_value *a, struct ary_value *b, bool *same_out,
-				     struct ary_error *err)
-{
-	enum ary_status status = ARY_OK;
-	uint64_t at = 0;
-	*same_out = a->size == b->size;
-	while (status == ARY_OK && *same_out && at < a->size) {
-		struct ary_bytes one;
-		struct ary_bytes other = {NULL, 0};
-		status = ary_value_read(a, at, &one, err);
-		if (status == ARY_OK)
-			status = ary_value_read(b, at, &other, err);
-		if (status != ARY_OK)
-			return status;
-		size_t size = one.size < other.size ? one.size : other.size;
-		*same_out = memcmp(one.data, other.data, size) == 0;
-		at += size;
-	}
-	return status;
-}
-
 /* Reads from FILES the value that ENTRY points to. NOT_FOUND if ENTRY is a tombstone, or if the
  * value has expired by TIME_MS. */
 static enum ary_status read_value(struct ary_history_files *files, const struct ary_entry *entry,
@@ -391,7 +366,7 @@ static enum ary_status read_then(struct ary_history_changes *changes, struct ary
 	struct ary_entry then;
 	uint64_t time_ms = changes->at.time_ms;
 	if (changes->options.is_undo)
-		time_ms = ary_max_u64(time_ms, ary_clock_now_ms(changes->store));
+		time_ms = ary_max_u64(time_ms, changes->now_ms);
 	if (!ary_index_get(changes->keys.then, ary_buf_view(&changes->key), &then))
 		return ary_fail(err, ARY_NOT_FOUND, "Key not found");
 	enum ary_status status = read_value(changes->files, &then, time_ms, &changes->value, err);
@@ -417,20 +392,25 @@ static enum ary_status compare_now(struct ary_history_changes *changes, const st
 {
 	/* Initialized only for clang-tidy, which does not know that ary_fail returns its status. */
 	struct ary_value value = {.seq = 0};
-	enum ary_status status =
-		read_value(changes->files, now, ary_clock_now_ms(changes->store), &value, err);
+	enum ary_status status = read_value(changes->files, now, changes->now_ms, &value, err);
 	*seq_out = 0;
 	*same_out = !changes->has_value || is_lock(changes, NULL);
 	if (status != ARY_OK)
 		return status == ARY_NOT_FOUND ? ARY_OK : status;
 	*seq_out = value.seq;
-	*same_out = changes->has_value &&
-		    has_same_attributes(&value.attributes, &changes->value.attributes);
-	if (*same_out)
-		status = compare_bytes(&value, &changes->value, same_out, err);
+	*same_out = false;
+	if (changes->has_value)
+		status = ary_history_value_compare(&value, &changes->value, same_out, err);
 	*same_out = *same_out || is_lock(changes, &value);
 	ary_value_release(&value);
 	return status;
+}
+
+/* Whether the undo line for a key with revision SEQ may need more memory than the key has now. */
+static bool may_grow(const struct ary_history_changes *changes, uint64_t seq)
+{
+	return changes->has_value && (seq == 0 || changes->value.attributes.expires_ms != 0 ||
+				      ary_value_is_large(&changes->value));
 }
 
 /* Begins the output for `changes->key`, whose last change is NOW. An undo writes nothing for a key
@@ -439,26 +419,34 @@ static enum ary_status begin_key(struct ary_history_changes *changes, const stru
 				 struct ary_buf *out, struct ary_error *err)
 {
 	uint64_t seq = 0;
-	bool same = false;
+	bool skips = false;
+	bool is_first_phase = changes->options.is_undo && !changes->is_second_phase;
 	if (is_foreign(changes, ary_buf_view(&changes->key)))
 		return ARY_OK;
+	if (is_first_phase && now->location.size == 0)
+		return ary_changed_keys_defer(&changes->keys, &changes->key, err);
 	enum ary_status status = read_then(changes, err);
 	if (status == ARY_NOT_FOUND)
 		status = ARY_OK;
 	if (status == ARY_OK && changes->options.is_undo)
-		status = compare_now(changes, now, &seq, &same, err);
+		status = compare_now(changes, now, &seq, &skips, err);
+	if (status == ARY_OK && !skips && is_first_phase && may_grow(changes, seq)) {
+		status = ary_changed_keys_defer(&changes->keys, &changes->key, err);
+		skips = true;
+	}
+	skips = skips || (changes->is_second_phase && !may_grow(changes, seq));
 	if (status != ARY_OK)
 		return status;
 	if (changes->has_value &&
 	    ary_restoring_is_flag(ary_buf_view(&changes->key), changes->value.value))
-		same = true;
+		skips = true;
 	changes->set = (struct ary_change){
 		.op = ARY_CHANGE_RM,
 		.key = ary_buf_view(&changes->key),
 		.has_if_seq = changes->options.is_undo,
 		.if_seq = seq,
 	};
-	if (changes->has_value && same) {
+	if (changes->has_value && skips) {
 		ary_value_release(&changes->value);
 		changes->has_value = false;
 	} else if (changes->has_value) {
@@ -468,7 +456,7 @@ static enum ary_status begin_key(struct ary_history_changes *changes, const stru
 		changes->set.large = changes->value.large;
 		changes->value_at = 0;
 		changes->part = 0;
-	} else if (!same && changes->options.is_undo) {
+	} else if (!skips && changes->options.is_undo) {
 		return put_line(&changes->set, out, err);
 	}
 	return ARY_OK;
@@ -494,6 +482,25 @@ static enum ary_status put_value(struct ary_history_changes *changes, struct ary
 	return status;
 }
 
+/* Ends a range of an undo's first phase. That phase has no line for a deleted key, so it skips to
+ * the next key with a value. The second phase begins if there is none. */
+static enum ary_status end_first_phase_range(struct ary_history_changes *changes, bool *is_end_out,
+					     struct ary_error *err)
+{
+	struct ary_changed_keys *keys = &changes->keys;
+	enum ary_status status = ARY_OK;
+	bool has_more = false;
+	if (!changes->options.is_page)
+		status = ary_changed_keys_skip_deleted(keys, &has_more, err);
+	if (status != ARY_OK || has_more)
+		return status;
+	*is_end_out = keys->deferred.size == 0;
+	changes->is_second_phase = true;
+	changes->key.size = 0;
+	changes->has_keys = !*is_end_out && ary_changed_keys_rewind(keys);
+	return ARY_OK;
+}
+
 static enum ary_status step_keys(struct ary_history_changes *changes, struct ary_buf *out,
 				 bool *is_end_out, struct ary_error *err)
 {
@@ -508,6 +515,8 @@ static enum ary_status step_keys(struct ary_history_changes *changes, struct ary
 	if (status != ARY_NOT_FOUND)
 		return status;
 	changes->has_keys = false;
+	if (changes->options.is_undo && !changes->is_second_phase)
+		return end_first_phase_range(changes, is_end_out, err);
 	*is_end_out = changes->options.is_page || changes->keys.to.size == 0;
 	return ARY_OK;
 }

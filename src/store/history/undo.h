@@ -8,6 +8,10 @@
  * began, or 0 if the key had no value. So a line does nothing if its key was written since, unless
  * the key was created and deleted again. Locks (log/lock_mark.h) are left out.
  *
+ * An undo, or a page of it, has two phases, each in key order. The second has the Sets that may
+ * need more memory or quota: of a missing key, with a TTL, or of a large value. So the other lines
+ * have made room for them.
+ *
  * An export reads the whole state in two phases, while writes continue. First come the values that
  * have not changed since the point in time, in log order. Then come the old values of the keys that
  * have changed by now. A key that is written in between may come twice, with the same value.
@@ -17,7 +21,7 @@
  *
  * Threads: one at a time. Memory: a line, and that of changed_keys.h. If the changed keys do not
  * fit into that memory, they are split into ranges, and the changes are read again for each
- * range. */
+ * range of each phase. */
 #ifndef ARY_STORE_HISTORY_UNDO_H
 #define ARY_STORE_HISTORY_UNDO_H
 

@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/alloc.h"
 #include "base/number.h"
@@ -105,5 +106,32 @@ enum ary_status ary_history_value_read(struct ary_history_files *files,
 		ary_block_copy(out, &value, sizeof(value));
 	else
 		ary_value_release(&value);
+	return status;
+}
+
+static bool has_same_attributes(const struct ary_attributes *a, const struct ary_attributes *b)
+{
+	return ary_bytes_equal(a->type, b->type) && ary_bytes_equal(a->encoding, b->encoding) &&
+	       ary_bytes_equal(a->meta, b->meta) && a->expires_ms == b->expires_ms;
+}
+
+enum ary_status ary_history_value_compare(struct ary_value *a, struct ary_value *b, bool *same_out,
+					  struct ary_error *err)
+{
+	enum ary_status status = ARY_OK;
+	uint64_t at = 0;
+	*same_out = a->size == b->size && has_same_attributes(&a->attributes, &b->attributes);
+	while (status == ARY_OK && *same_out && at < a->size) {
+		struct ary_bytes one;
+		struct ary_bytes other = {NULL, 0};
+		status = ary_value_read(a, at, &one, err);
+		if (status == ARY_OK)
+			status = ary_value_read(b, at, &other, err);
+		if (status != ARY_OK)
+			return status;
+		size_t size = one.size < other.size ? one.size : other.size;
+		*same_out = memcmp(one.data, other.data, size) == 0;
+		at += size;
+	}
 	return status;
 }

@@ -19,4 +19,9 @@ ARY_MUST_CHECK enum ary_status ary_history_value_read(struct ary_history_files *
 						      const struct ary_location *location,
 						      struct ary_value *out, struct ary_error *err);
 
+/* Sets *SAME_OUT to whether A and B have the same attributes and bytes. Their parts may differ in
+ * size. Fails as ary_value_read. */
+ARY_MUST_CHECK enum ary_status ary_history_value_compare(struct ary_value *a, struct ary_value *b,
+							 bool *same_out, struct ary_error *err);
+
 #endif

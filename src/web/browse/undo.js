@@ -105,12 +105,17 @@ function rowOfKey(key) {
 }
 
 function choiceOf(found) {
-  const others = found.slice(ROWS_MAX)
-  const rows = found.slice(0, ROWS_MAX).map(rowOfKey)
+  const sorted = [...found].sort((a, b) => byBytes(a.name, b.name))
+  const others = sorted.slice(ROWS_MAX)
+  const rows = sorted.slice(0, ROWS_MAX).map(rowOfKey)
   if (others.length > 0) rows.push(rowOf(others, 'All others', countText(others.length, 'key')))
   const all = rowOf(found, 'All', countText(found.length, 'key'))
   all.box.onchange = () => rows.forEach(({box}) => (box.checked = all.box.checked))
-  const chosen = () => rows.filter(({box}) => box.checked).flatMap(row => row.found)
+  // In the order of the plan, whose deletes make room for the restored keys.
+  const chosen = () => {
+    const checked = new Set(rows.filter(({box}) => box.checked).flatMap(row => row.found))
+    return found.filter(key => checked.has(key))
+  }
   const back = button('Restore', () => sendBack(chosen()), {className: 'main'})
   const labels = [all, ...rows].map(({label}) => label)
   return [make('p', {className: 'buttons'}, back), make('div', {className: 'choice'}, ...labels)]

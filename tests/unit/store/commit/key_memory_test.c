@@ -6,6 +6,7 @@
 
 #include "base/memory/memory.h"
 #include "lib/store/fixture.h"
+#include "lib/store/import.h"
 #include "lib/test.h"
 #include "log/lock_mark.h"
 
@@ -103,6 +104,30 @@ TEST(undo_plan_may_exceed_the_margin_by_half)
 	assert_int_equal(fill(count, (struct ary_write){.may_restore = true}), count);
 	fill(count, (struct ary_write){.may_restore = true, .if_none_match.kind = ARY_MATCH_ANY});
 	expect_bytes(KEYS_BYTES + MARGIN * 3 / 2);
+}
+
+TEST(deletes_make_room_for_later_writes_of_their_group)
+{
+	struct ary_buf lines = {0};
+	int count = open_full();
+	const struct ary_importer_options options = {.store = test.store,
+						     .key_bytes_max = KEY_BYTES,
+						     .value_bytes_max = 1};
+	struct ary_importer *importer;
+
+	for (int i = 0; i < 20; i++)
+		assert_true(ary_buf_printf(&lines, "{\"cmd\":\"Rm\",\"key\":\"%s\"}\n", name(i)));
+	for (int i = 0; i < 40; i++)
+		assert_true(ary_buf_printf(&lines,
+					   "{\"cmd\":\"Set\",\"key\":\"%s\",\"value\":\"\"}\n",
+					   name(count + i)));
+	assert_int_equal(ary_importer_open(&options, &importer, NULL), ARY_OK);
+	if (import_feed(importer, ary_buf_view(&lines), lines.size) == ARY_IMPORTER_TAKEN)
+		(void)import_end(importer);
+	ary_importer_close(importer);
+	store_test_expect(&test, name(0), NULL);
+	assert_in_range(store_test_stats(&test).keys, count - 5, count + 2);
+	ary_buf_release(&lines);
 }
 
 TEST(transaction_may_rename_a_key_but_not_add_one)

@@ -10,6 +10,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "change/change.h"
 #include "lib/settings.h"
 #include "lib/store/fixture.h"
 #include "lib/store/import.h"
@@ -255,6 +256,30 @@ static void make_copy(const struct point_in_time *at, uint64_t time_ms, const ch
 	store_test_end(&copy);
 }
 
+/* No Rm follows a line that brings a key back, and no key has two lines. */
+static void check_order(struct ary_bytes lines)
+{
+	struct ary_buf scratch = {0};
+	unsigned counts[KEYS] = {0};
+	bool has_new_key = false;
+
+	while (lines.size > 0) {
+		struct ary_bytes line = ary_bytes_cut(lines, '\n', &lines);
+		struct ary_change change;
+
+		line.size++;
+		assert_int_equal(ary_change_decode(line, &scratch, &change, NULL), ARY_OK);
+		if (change.op != ARY_CHANGE_SET && change.op != ARY_CHANGE_RM)
+			continue;
+		assert_false(has_new_key && change.op == ARY_CHANGE_RM);
+		has_new_key = has_new_key || change.if_seq == 0;
+		for (unsigned key = 0; key < KEYS; key++)
+			if (ary_bytes_equal(change.key, ary_bytes_of(name_of(key))))
+				assert_int_equal(++counts[key], 1);
+	}
+	ary_buf_release(&scratch);
+}
+
 /* Tries one random point in time. False: the history for it is incomplete. */
 static bool try_point(struct store_test *test)
 {
@@ -281,6 +306,8 @@ static bool try_point(struct store_test *test)
 	is_reading = true;
 	bool is_known = read_pages(test, options, written, &lines);
 	is_reading = false;
+	if (is_known && options.is_undo && !options.is_page)
+		check_order(ary_buf_view(&lines));
 	if (!is_known)
 		assert_true(has_compacted);
 	else if (options.is_undo)
