@@ -72,7 +72,8 @@ static bool count_restart(struct ary_change_stream *changes, struct ary_bytes li
 static bool handle_line(struct ary_change_stream *changes, struct ary_bytes line)
 {
 	/* An empty line is a heartbeat: the server has found no change for a long time. */
-	if (line.size == 1)
+	changes->is_after_heartbeat = line.size == 1;
+	if (changes->is_after_heartbeat)
 		return true;
 	/* Check the first line to detect a server that is not Aryavarth. Our lines end with a
 	 * checksum, like log records. In the reply to a history query, only the final Mark line has
@@ -158,6 +159,14 @@ static enum ary_status stop_error(const struct ary_change_stream *changes, struc
 	}
 }
 
+/* Whether this client or the server gave up on a download while the server sent no changes. A
+ * response that has begun cannot tell its client that it waits for memory. */
+static bool has_ended_in_pause(const struct ary_change_stream *changes)
+{
+	return !changes->is_history && !changes->is_watch && changes->transfer.status == 200 &&
+	       (changes->transfer.has_stalled || changes->is_after_heartbeat);
+}
+
 static enum ary_status get(struct ary_change_stream *changes, const struct ary_change_query *query,
 			   ary_change_visit visit, void *context, struct ary_error *err)
 {
@@ -178,6 +187,7 @@ static enum ary_status get(struct ary_change_stream *changes, const struct ary_c
 	changes->restarts = 0;
 	changes->is_watch = query->follow;
 	changes->complete = false;
+	changes->is_after_heartbeat = false;
 	changes->stopped = ARY_OK;
 	changes->visit = visit;
 	changes->context = context;
@@ -191,6 +201,11 @@ static enum ary_status get(struct ary_change_stream *changes, const struct ary_c
 		return stop_error(changes, err);
 	if (status != ARY_OK)
 		ary_transfer_note_foreign(&changes->transfer, err);
+	if (status != ARY_OK && has_ended_in_pause(changes))
+		return ary_fail(
+			err, status,
+			"%s; the server may lack memory: look for changes_delayed in its log",
+			err->text);
 	/* UNSUPPORTED comes from a server of version 0.1.0, which has no change feed. */
 	if (status == ARY_UNSUPPORTED)
 		return ary_fail(err, status, "%s; the server is older than this command",

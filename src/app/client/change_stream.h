@@ -44,8 +44,9 @@ struct ary_change_query {
 struct ary_change_stream {
 	struct ary_endpoint server;
 	struct ary_transfer transfer;
-	struct ary_change mark; /* the last line, after a request has succeeded */
-	bool broke_off;		/* the reply has ended before its Mark, and not by a timeout */
+	struct ary_change mark;	 /* the last line, after a request has succeeded */
+	bool is_after_heartbeat; /* the last line was empty */
+	bool broke_off;		 /* the reply has ended before its Mark, and not by a timeout */
 	/* Private. */
 	struct ary_buf path;
 	struct ary_buf pending; /* the start of a line whose newline has not arrived yet */

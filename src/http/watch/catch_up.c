@@ -6,7 +6,6 @@
 #include "api/changes/feed_format.h"
 #include "base/diag.h"
 #include "base/memory/memory.h"
-#include "base/memory/pressure.h"
 #include "base/number.h"
 #include "env/env.h"
 #include "http/watch/watchers_private.h"
@@ -75,15 +74,6 @@ enum importance {
 	LAST, /* needed, and the reply ends with this text */
 };
 
-/* Whether WATCHER's reply ends, and its client may read all keys: a backup, export or move. */
-static bool has_priority(const struct ary_watcher *watcher)
-{
-	const struct ary_prefixes *keys = ary_topic_keys(watcher->topic);
-
-	return !watcher->follows && watcher->until_ms == 0 &&
-	       (keys == NULL || ary_prefixes_contain(keys, ary_bytes_of("")));
-}
-
 /* Sends `watchers->text` to WATCHER. IS_WRITTEN is false if the caller failed to fill that buffer;
  * WATCHER is then destroyed instead. */
 static enum ary_sent send_text(struct ary_watchers *watchers, struct ary_watcher *watcher,
@@ -100,7 +90,7 @@ static enum ary_sent send_text(struct ary_watchers *watchers, struct ary_watcher
 	}
 	watcher->is_last = is_last;
 	frame.is_optional = importance == OPTIONAL;
-	frame.has_priority = has_priority(watcher);
+	frame.has_priority = ary_watcher_has_priority(watcher);
 	sent = ary_watcher_send(watchers, watcher, &frame);
 	ary_watch_frame_release(&frame);
 	return sent;
@@ -221,6 +211,7 @@ static void join(struct ary_watchers *watchers, struct ary_watcher *watcher)
 	/* The watcher may still be due a Mark (`owes_mark`). It then gets that Mark with the next
 	 * changes. */
 	watcher->may_reset = false;
+	watcher->starved_ms = 0;
 	ary_live_admit(watchers, watcher->topic);
 	ary_watcher_move(watchers, watcher, ARY_WATCHER_SYNCED);
 	if (watcher->until_ms > 0)
@@ -261,46 +252,6 @@ enum fill_result {
 	CHUNK_DEFERRED, /* the next line must wait for memory */
 	CHUNK_FAILED,
 };
-
-/* Whether the budget of bytes in flight has room to buffer a long line for a slow client. */
-static bool has_room(const struct ary_watchers *watchers)
-{
-	const struct ary_budget *flight_bytes = watchers->options.flight_bytes;
-
-	return ary_budget_used(flight_bytes) == 0 ||
-	       ary_budget_fits(flight_bytes, ary_min_u64(ARY_RECORD_LINE_BYTES_MAX,
-							 ary_budget_max(flight_bytes) / 4));
-}
-
-/* Returns WATCHER's share of the buffered bytes that `preempt` may free. */
-static uint64_t preemptible_bytes(const struct ary_watcher *watcher)
-{
-	const struct ary_watch_chunk *chunk = watcher->chunk;
-
-	return chunk == NULL || has_priority(watcher) ? 0 : chunk->charged_bytes / chunk->refs;
-}
-
-/* Disconnects slow watchers to make room for one with priority, which they could starve. The
- * longest blocked go first. Slow watchers may keep a quarter of the budget. */
-static void preempt(struct ary_watchers *watchers)
-{
-	uint64_t kept_bytes = ary_budget_max(watchers->options.flight_bytes) / 4;
-	uint64_t bytes = 0;
-	struct ary_watcher *next;
-
-	for (const struct ary_watcher *slow = TAILQ_FIRST(&watchers->others); slow != NULL;
-	     slow = TAILQ_NEXT(slow, link))
-		bytes += preemptible_bytes(slow);
-	for (struct ary_watcher *slow = TAILQ_FIRST(&watchers->others);
-	     slow != NULL && bytes > kept_bytes && !has_room(watchers); slow = next) {
-		uint64_t share = preemptible_bytes(slow);
-
-		next = TAILQ_NEXT(slow, link);
-		bytes = ary_less_u64(bytes, share);
-		if (share > 0)
-			ary_watcher_destroy(watchers, slow, true);
-	}
-}
 
 /* Returns the last seq that WATCHER may read from the log. A watcher that will switch to the shared
  * live feed must not get ahead of that feed (`live_seq`). If it is ahead already, its client's seq
@@ -354,15 +305,10 @@ static bool put_item(struct ary_watchers *watchers, struct ary_watcher *watcher,
 		watchers->text.size = size;
 		return false;
 	}
+	watcher->starved_ms = 0;
 	if (item->record->op != ARY_OP_PART)
 		watcher->seq = item->seq;
 	return true;
-}
-
-/* Whether a read that failed with STATUS may succeed once other requests have ended. */
-static bool awaits_memory(enum ary_status status)
-{
-	return status == ARY_NO_MEMORY && ary_pressure_applies();
 }
 
 static enum fill_result fill_chunk(struct ary_watchers *watchers, struct ary_watcher *watcher,
@@ -378,19 +324,22 @@ static enum fill_result fill_chunk(struct ary_watchers *watchers, struct ary_wat
 		    ary_monotonic_ms(ary_env_posix()) >= end_ms)
 			break;
 		enum ary_status status = ary_feed_next_cached(watcher->feed, &item, err);
-		if (awaits_memory(status))
+		if (ary_watcher_may_retry(watchers, watcher, status))
 			return CHUNK_DEFERRED;
 		if (status != ARY_OK)
 			return status == ARY_WOULD_BLOCK ? CHUNK_COLD : CHUNK_FAILED;
 		if (item.kind == ARY_FEED_RESET && watcher->forbids_reset && !watcher->may_reset)
 			return CHUNK_RESET;
+		if (item.kind != ARY_FEED_LINE)
+			watcher->starved_ms = 0;
 		switch (item.kind) {
 		case ARY_FEED_LINE:
 		case ARY_FEED_RESET:
 			if (put_item(watchers, watcher, &item))
 				break;
 			status = ary_fail(err, ARY_NO_MEMORY, "no memory for a change");
-			return awaits_memory(status) && ary_feed_put_back(watcher->feed, &item)
+			return ary_watcher_may_retry(watchers, watcher, status) &&
+					       ary_feed_put_back(watcher->feed, &item)
 				       ? CHUNK_DEFERRED
 				       : CHUNK_FAILED;
 		case ARY_FEED_MARK:
@@ -490,9 +439,10 @@ static void read_next(struct ary_watchers *watchers, struct ary_watcher *watcher
 		ary_watcher_move(watchers, watcher, ARY_WATCHER_FETCHING);
 		return;
 	}
-	if (!has_room(watchers) && has_priority(watcher))
-		preempt(watchers);
-	if (!has_room(watchers)) {
+	if (!ary_watchers_have_room(watchers) && ary_watcher_has_priority(watcher))
+		ary_watchers_preempt(watchers);
+	if (!ary_watchers_have_room(watchers)) {
+		ary_watcher_note_starved(watchers, watcher);
 		read_later(watchers, watcher);
 		return;
 	}
@@ -563,13 +513,13 @@ void ary_watcher_on_fetched(struct ary_watchers *watchers, struct ary_watcher *w
 	bool is_waiting = watcher->state == ARY_WATCHER_FETCHING;
 
 	watcher->fetch = NULL;
-	if (result->status != ARY_OK && !awaits_memory(result->status)) {
+	if (result->status != ARY_OK && !ary_watcher_may_retry(watchers, watcher, result->status)) {
 		cut_off(watchers, watcher, result);
 		return;
 	}
 	if (is_waiting)
 		ary_watcher_move(watchers, watcher, ARY_WATCHER_UNSYNCED);
-	if (is_waiting && has_room(watchers))
+	if (is_waiting && ary_watchers_have_room(watchers))
 		read_next(watchers, watcher);
 	else
 		cool_down(watchers, watcher);

@@ -25,6 +25,7 @@ enum {
 	POLL_MS_MAX = 20,
 	/* Pause before a retry, after a failure to read the log. */
 	RETRY_MS = 1000,
+	MEMORY_RETRY_MS = 50,
 	/* If reads of the shared live feed fail for this long, each watcher goes back to reading
 	 * the log by itself. The watchers that need the unreadable line are then disconnected, so
 	 * their clients notice. */
@@ -362,7 +363,10 @@ static void restart(struct ary_watchers *watchers)
  * failed for too long. */
 static void retry_later(struct ary_watchers *watchers, const struct ary_error *err)
 {
-	ary_diag_failure(ARY_DIAG_WARN, "changes_delayed", err);
+	bool awaits_memory = ary_watch_awaits_memory(err->status);
+
+	if (!awaits_memory || watchers->stuck_ms == 0)
+		ary_diag_failure(ARY_DIAG_WARN, "changes_delayed", err);
 	if (watchers->stuck_ms == 0)
 		watchers->stuck_ms = watchers->now_ms;
 	if (watchers->now_ms - watchers->stuck_ms >= STUCK_MS_MAX) {
@@ -370,7 +374,7 @@ static void retry_later(struct ary_watchers *watchers, const struct ary_error *e
 		return;
 	}
 	close_live(watchers);
-	watchers->poll_ms = watchers->now_ms + RETRY_MS;
+	watchers->poll_ms = watchers->now_ms + (awaits_memory ? MEMORY_RETRY_MS : RETRY_MS);
 	for (struct ary_topic *topic = watchers->changed; topic != NULL;
 	     topic = topic->next_changed)
 		drop_text(topic);

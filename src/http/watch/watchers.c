@@ -442,7 +442,7 @@ static bool turn(struct ary_watchers *watchers)
 
 static void run(void *context)
 {
-	ary_pressure_guard_thread(ARY_CLAIM_BRIEF_MS);
+	ary_pressure_guard_thread(ARY_CLAIM_AT_ONCE);
 	while (turn(context))
 		continue;
 }

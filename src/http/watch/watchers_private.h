@@ -68,7 +68,8 @@ struct ary_watcher {
 	struct ary_watch_chunk *chunk;
 	struct ary_bytes rest; /* unsent bytes of `chunk` */
 	uint64_t sent_ms;
-	uint64_t until_ms; /* deadline of a long poll; 0: not a long poll */
+	uint64_t starved_ms; /* when its next line began to wait for memory, or 0 */
+	uint64_t until_ms;   /* deadline of a long poll; 0: not a long poll */
 	void (*on_end)(void *context);
 	void *end_context;
 	struct ary_rate_usage usage; /* owned */
@@ -136,6 +137,7 @@ struct ary_watchers {
 	uint64_t found;	   /* how many changes the last poll of the live feed found */
 	/* size of the change lines collected for all watchers' topics since the last Mark */
 	uint64_t text_bytes;
+	uint64_t warns_from_ms;	 /* when a wait for memory may be logged again */
 	bool is_awaiting;	 /* the store will notify us of the next change */
 	atomic_bool is_notified; /* set by the commit thread: there are new changes */
 	/* The list of the topics (watched prefixes or keys) that have something to deliver. When
@@ -207,6 +209,29 @@ void ary_watcher_destroy(struct ary_watchers *watchers, struct ary_watcher *watc
 /* Destroys WATCHER if more watchers follow the feed than a shrunken memory cap allows. Returns
  * whether it did. */
 ARY_MUST_CHECK bool ary_watcher_shed(struct ary_watchers *watchers, struct ary_watcher *watcher);
+
+/* ---- memory_wait.c ---- */
+
+/* Whether the budget of bytes in flight has room to buffer a long line for a slow client. */
+bool ary_watchers_have_room(const struct ary_watchers *watchers);
+
+/* Whether WATCHER's reply ends, and its client may read all keys: a backup, export or move. */
+bool ary_watcher_has_priority(const struct ary_watcher *watcher);
+
+/* Disconnects slow watchers to make room for one with priority, which they could starve. The
+ * longest blocked go first. Slow watchers may keep a quarter of the budget. */
+void ary_watchers_preempt(struct ary_watchers *watchers);
+
+/* Whether a read that failed with STATUS may succeed once other requests have ended. */
+bool ary_watch_awaits_memory(enum ary_status status);
+
+/* Notes that WATCHER's next line waits for memory, and logs a long wait. */
+void ary_watcher_note_starved(struct ary_watchers *watchers, struct ary_watcher *watcher);
+
+/* Whether WATCHER may repeat a read that failed with STATUS: the read awaits memory, and has not
+ * done so for `reply_timeout_ms`. Notes the wait. */
+bool ary_watcher_may_retry(struct ary_watchers *watchers, struct ary_watcher *watcher,
+			   enum ary_status status);
 
 /* ---- cold_read.c ---- */
 

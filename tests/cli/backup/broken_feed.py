@@ -99,6 +99,11 @@ def close_before_headers(server, client):
     pass
 
 
+def close_after_heartbeat(server, client):
+    client.sendall(b"HTTP/1.1 200 OK\r\nContent-Type: application/x-ndjson\r\n"
+                   b"Transfer-Encoding: chunked\r\n\r\n1\r\n\n\r\n")
+
+
 def stall(server, client):
     with contextlib.suppress(ConnectionError):
         relay(server, client, FAULT_OFFSET)
@@ -121,9 +126,15 @@ def repeated_increment_is_saved_once(backups):
 
 def second_break_fails_and_changes_no_backup(backups):
     before = backups.contents()
-    backups.back_up([close_before_headers, close_in_body], status=3)
+    done = backups.back_up([close_before_headers, close_in_body], status=3)
+    assert "memory" not in done.stderr, done.said
     expect_equal(backups.statuses, [200, 200])
     expect_equal(backups.contents(), before)
+
+
+def break_in_a_pause_points_to_memory(backups):
+    done = backups.back_up([close_after_heartbeat] * 2, status=3)
+    assert "may lack memory" in done.stderr, done.said
 
 
 def timeout_is_not_repeated(backups):
@@ -156,7 +167,8 @@ def full_download_has_five_attempts(backups):
 
 for test in (compaction_during_an_increment_causes_a_full_backup, repeated_increment_is_saved_once,
              second_break_fails_and_changes_no_backup, timeout_is_not_repeated,
-             export_names_the_cause_of_a_break, full_download_has_five_attempts):
+             break_in_a_pause_points_to_memory, export_names_the_cause_of_a_break,
+             full_download_has_five_attempts):
     print(test.__name__, flush=True)
     with Site(sys.argv[1], has_tokens=False) as site:
         test(Backups(site))
