@@ -3,13 +3,13 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
 #include "base/number.h"
 #include "env/env.h"
 #include "env/thread.h"
+#include "env/variable.h"
 #include "http/upstream/trust.h"
 
 /* A NAT may forget a connection that is idle for half a minute, as that of a long poll is. */
@@ -98,19 +98,12 @@ CURLcode ary_dial_poll(struct ary_dial *dial, uint64_t timeout_ms, char reason[C
 
 /* ---- Blocking requests ---- */
 
-static bool has_variable(const char *name)
-{
-	const char *value = getenv(name);
-
-	return value != NULL && value[0] != '\0';
-}
-
 static bool may_use_proxy(const char *url)
 {
-	return has_variable("all_proxy") || has_variable("ALL_PROXY") ||
+	return ary_variable_is_set("all_proxy") || ary_variable_is_set("ALL_PROXY") ||
 	       (ary_trust_is_needed(url)
-			? has_variable("https_proxy") || has_variable("HTTPS_PROXY")
-			: has_variable("http_proxy"));
+			? ary_variable_is_set("https_proxy") || ary_variable_is_set("HTTPS_PROXY")
+			: ary_variable_is_set("http_proxy"));
 }
 
 static int refuse_lookup(void *resolver, void *reserved, void *context)
