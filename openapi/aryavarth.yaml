@@ -2229,6 +2229,8 @@ paths:
       description: |
         Shows the leader and the replication progress of each node. Any node responds, even while a new cluster waits
         for its last node. A server that is not in a cluster responds with 404.
+      parameters:
+        - $ref: '#/components/parameters/CopyProgress'
       responses:
         '200':
           $ref: '#/components/responses/Cluster'
@@ -2256,6 +2258,8 @@ paths:
       operationId: headCluster
       tags: [store]
       summary: The same as GET, without the body.
+      parameters:
+        - $ref: '#/components/parameters/CopyProgress'
       responses:
         '200':
           $ref: '#/components/responses/Cluster'
@@ -4072,6 +4076,14 @@ components:
       required: false
       allowEmptyValue: true
       description: Also report whether history was dropped early.
+      schema:
+        type: boolean
+    CopyProgress:
+      name: progress
+      in: query
+      required: false
+      allowEmptyValue: true
+      description: Also report which nodes are copying the store, and how far they are.
       schema:
         type: boolean
     MemoryState:
@@ -8405,6 +8417,7 @@ components:
           description: |
             `copy` is a read replica, which never counts toward the quorum. A removed node reports `removed` about
             itself, until it is stopped. The response to `remove` may also list that node as `removed`.
+            `joining` is a new node that does not vote yet, or a voter that is copying the store.
         connected:
           type: boolean
           description: Whether the responding node is connected to this node.
@@ -8439,6 +8452,17 @@ components:
           description: |
             Clock skew: how many milliseconds the node's clock is ahead of the responding node's. Negative if it is
             behind, `null` if that is not known.
+        copying:
+          type: [object, 'null']
+          description: Only with `progress`. `null` unless the node is copying the store, or is opening its copy.
+          required: [bytes, total_bytes]
+          properties:
+            bytes:
+              $ref: '#/components/schemas/Count'
+              description: How much the node has copied. 0 if that is not known.
+            total_bytes:
+              $ref: '#/components/schemas/Count'
+              description: The size of the whole copy. 0 if that is not known.
     Stats:
       type: object
       required:

@@ -276,6 +276,11 @@ static bool handle_whole_frame(struct ary_cluster *cluster, size_t from, enum ar
 	case ARY_FRAME_COPY_HEAD:
 	case ARY_FRAME_FILE:
 	case ARY_FRAME_COPY_DONE:
+	case ARY_FRAME_COPY_WAIT:
+	case ARY_FRAME_COPY_PLAN:
+	case ARY_FRAME_COPY_HELD:
+	case ARY_FRAME_COPY_CONFIRMED:
+	case ARY_FRAME_COPY_PROGRESS:
 		break;
 	}
 	/* Ignore other frames: a later version may send kinds that we do not know. */
@@ -290,6 +295,8 @@ static bool handle_frame(void *context, size_t from, enum ary_frame_kind kind,
 
 	if (kind == ARY_FRAME_HELLO)
 		return ary_cluster_handle_hello(cluster, from, body->start);
+	if (kind == ARY_FRAME_COPY_PROGRESS)
+		return ary_cluster_handle_copy_progress(cluster, from, body->start);
 	if (ary_cluster_id_at(cluster, from) == 0)
 		return true;
 	if (kind == ARY_FRAME_RAFT)

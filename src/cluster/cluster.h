@@ -97,6 +97,12 @@ enum {
 	ARY_CLOCK_OFF_MS = 1000,
 };
 
+/* How much of a store a node has copied. All zero: unknown. */
+struct ary_copy_progress {
+	uint64_t bytes;
+	uint64_t total_bytes; /* 0: the sender does not say */
+};
+
 struct ary_cluster_member {
 	char address[ARY_MEMBER_ADDRESS_BYTES];
 	uint64_t seq; /* the member's match index, as the leader knows it; 0: unknown */
@@ -110,6 +116,8 @@ struct ary_cluster_member {
 	bool has_lost_data;
 	/* for some time, this member has not answered the leader or has not caught up */
 	bool is_lagging;
+	bool is_copying; /* the member is copying a store, or is opening its copy */
+	struct ary_copy_progress copied;
 	char version[ARY_VERSION_BYTES]; /* the member's program version; empty: unknown */
 	/* the node's program version supports sharding, according to its HELLO frame */
 	bool knows_placement;

@@ -46,6 +46,7 @@ struct ary_hello {
 	uint64_t format;
 	uint64_t last_op;  /* the highest enum ary_write_op that the peer knows; 0: not sent */
 	uint64_t protocol; /* the highest enum ary_protocol that the peer speaks; 0: not sent */
+	struct ary_copy_progress copied; /* the peer's last COPY_PROGRESS since that HELLO */
 };
 
 /* The Raft state as the commit thread has last published it for the other threads. */
@@ -149,6 +150,9 @@ struct ary_cluster {
 	bool is_removed;	      /* this node was removed from the cluster */
 	bool is_cancelled;
 	struct ary_link *copy_link; /* the connection of a store copy in progress; NULL: none */
+	struct ary_copy_progress copied; /* of this node's own copy */
+	/* The member that waits for a compaction here before it copies the store; 0: none. */
+	uint64_t unspared_id;
 	bool is_stepping_down;
 	bool has_data;
 
@@ -261,6 +265,14 @@ void ary_cluster_broadcast_progress(struct ary_cluster *cluster, uint64_t now_ms
  * Returns false if BODY is invalid. */
 bool ary_cluster_handle_progress(struct ary_cluster *cluster, size_t from, struct ary_bytes body);
 
+/* Tells all peers how much of a store this node has copied. */
+void ary_cluster_broadcast_copy_progress(struct ary_cluster *cluster,
+					 struct ary_copy_progress progress);
+
+/* Handles BODY, a COPY_PROGRESS frame from peer FROM. Returns false if BODY is invalid. */
+bool ary_cluster_handle_copy_progress(struct ary_cluster *cluster, size_t from,
+				      struct ary_bytes body);
+
 /* Raises the store's replicated seq to the lowest match index of all members. A follower takes them
  * from the leader's progress report. The seq stays while a match index is unknown, as that of a new
  * member is during its snapshot install. Threads: the commit thread. */
@@ -318,9 +330,11 @@ ARY_MUST_CHECK enum ary_status ary_cluster_yield_leadership(struct ary_cluster *
 
 /* Snapshot install: replaces this node's store by a copy from peer FROM. After a failure the node
  * may have no store, and must copy again. If WANTS_LEADER is set and this node is already a member,
- * the copy fails unless FROM is the leader. */
+ * the copy fails unless FROM is the leader. Sets *HAS_ADVANCED_OUT to whether new bytes have
+ * arrived. */
 ARY_MUST_CHECK enum ary_status ary_cluster_copy_from(struct ary_cluster *cluster, size_t from,
-						     bool wants_leader, struct ary_error *err);
+						     bool wants_leader, bool *has_advanced_out,
+						     struct ary_error *err);
 
 /* Prepares an open store for a snapshot install. If possible, saves the entries that the incoming
  * copy may lack to the file KEPT (cluster/repair/surviving_tail.h). Threads: the commit thread. */

@@ -30,6 +30,8 @@ enum {
 	 * it has asked each peer LEADER_ROUNDS times. */
 	LEADER_ELECTIONS = 4,
 	LEADER_ROUNDS = 2,
+	/* An unfinished copy waits this long for its sender while another member is connected. */
+	RESUME_MS_MAX = 5000,
 	/* A node that cannot join stays up for this many times POLL_MS before it exits, so that its
 	 * peers get its HELLO and report the problem too. */
 	LINGER_POLLS = 10,
@@ -78,8 +80,8 @@ static bool read_hello(struct ary_bytes body, struct ary_hello *out)
 {
 	struct ary_wire wire = {.rest = body};
 
+	*out = (struct ary_hello){.is_known = true};
 	/* Assignments, because C does not define the order of evaluation in an initializer. */
-	out->is_known = true;
 	out->id = ary_wire_number(&wire);
 	out->cluster = ary_wire_number(&wire);
 	out->has_data = ary_wire_number(&wire) != 0;
@@ -432,28 +434,59 @@ static enum ary_status load_kept_file(struct ary_cluster *cluster, struct ary_er
 		       : ary_kept_file_remove(cluster->root, err);
 }
 
-enum ary_status ary_cluster_join(struct ary_cluster *cluster, struct ary_error *err)
+/* Each node has other segments, so a copy resumes only with its sender. Returns whether the next
+ * attempt is reserved for that node, and sets *SOURCE_OUT to its peer index; SIZE_MAX: unknown.
+ * *SINCE_MS is since when another member could have sent the store; 0: none could. */
+static bool should_resume(struct ary_cluster *cluster, uint64_t *since_ms, size_t *source_out)
 {
-	size_t self = cluster->options.peers.self;
-	size_t from = self;
-	size_t attempts = 0;
-	bool wants_leader = true;
-	bool is_reported = false;
-	enum ary_status status = load_kept_file(cluster, err);
+	uint64_t now_ms = ary_monotonic_ms(cluster->options.env);
+	bool has_other = false;
 
-	if (status == ARY_OK)
-		status = await_cluster(cluster, &from, err);
-	/* The store that was last copied from peer FROM could not be opened. That peer may be
-	 * damaged too, so try another. */
-	if (status == ARY_OK && from != self && from == cluster->copied_from)
-		from = next_member(cluster, from);
-	uint64_t begun_ms = ary_monotonic_ms(cluster->options.env);
+	*source_out = SIZE_MAX;
+	if (cluster->node.source_id == 0)
+		return false;
+	ary_mutex_lock(&cluster->lock);
+	for (size_t peer = 0; peer < ary_peers_count(cluster->peers); peer++) {
+		if (cluster->hellos[peer].id == cluster->node.source_id)
+			*source_out = peer;
+		else if (cluster->hellos[peer].cluster != 0 && has_hello_locked(cluster, peer))
+			has_other = true;
+	}
+	ary_mutex_unlock(&cluster->lock);
+	if (!has_other || *since_ms == 0)
+		*since_ms = has_other ? now_ms : 0;
+	return !has_other || now_ms < *since_ms + RESUME_MS_MAX;
+}
+
+/* Copies the store, and retries until that works. Begins with peer FROM, unless a copy resumes. */
+static enum ary_status copy_store(struct ary_cluster *cluster, size_t from, struct ary_error *err)
+{
 	/* Copy the store from the leader if possible, because a follower may itself be far behind.
 	 * If no leader appears in time, also copy from a follower, where that is safe (see
 	 * ary_cluster_serve_copy). */
-	uint64_t leader_only_end_ms = begun_ms + LEADER_ELECTIONS * cluster->options.election_ms;
-	while (status == ARY_OK && from != self &&
-	       ary_cluster_copy_from(cluster, from, wants_leader, err) != ARY_OK) {
+	uint64_t leader_only_end_ms = ary_monotonic_ms(cluster->options.env) +
+				      LEADER_ELECTIONS * cluster->options.election_ms;
+	uint64_t begun_ms, waiting_since_ms = 0;
+	size_t attempts = 0;
+	bool is_reported = false;
+
+	do {
+		size_t source;
+		bool has_advanced;
+		bool resumes = should_resume(cluster, &waiting_since_ms, &source);
+
+		begun_ms = ary_monotonic_ms(cluster->options.env);
+		if (resumes && source == SIZE_MAX)
+			continue;
+		from = resumes ? source : from;
+		bool wants_leader = !resumes &&
+				    (attempts++ < LEADER_ROUNDS * ary_peers_count(cluster->peers) ||
+				     begun_ms < leader_only_end_ms);
+		if (ary_cluster_copy_from(cluster, from, wants_leader, &has_advanced, err) ==
+		    ARY_OK) {
+			cluster->copied_from = from;
+			return ARY_OK;
+		}
 		/* Retry if there is no leader yet or the network broke. A full disk, or a locked or
 		 * changed directory, needs an operator. */
 		if (!is_reported)
@@ -462,16 +495,32 @@ enum ary_status ary_cluster_join(struct ary_cluster *cluster, struct ary_error *
 		if (err->status == ARY_LOCKED || err->status == ARY_NO_SPACE ||
 		    err->status == ARY_INVALID)
 			return err->status;
-		if (!pause_copy(cluster, begun_ms))
-			return ary_fail(err, ARY_CANCELLED, "stopped while copying the store");
-		begun_ms = ary_monotonic_ms(cluster->options.env);
-		wants_leader = ++attempts < LEADER_ROUNDS * ary_peers_count(cluster->peers) ||
-			       begun_ms < leader_only_end_ms;
+		if (has_advanced && err->status == ARY_IO)
+			waiting_since_ms = 0;
 		from = next_member(cluster, from);
-	}
+	} while (pause_copy(cluster, begun_ms));
+	return ary_fail(err, ARY_CANCELLED, "stopped while copying the store");
+}
+
+enum ary_status ary_cluster_join(struct ary_cluster *cluster, struct ary_error *err)
+{
+	size_t self = cluster->options.peers.self;
+	size_t from = self;
+	enum ary_status status = load_kept_file(cluster, err);
+
 	if (status == ARY_OK)
-		cluster->copied_from = from;
-	return status;
+		status = await_cluster(cluster, &from, err);
+	if (status != ARY_OK)
+		return status;
+	if (from == self) {
+		cluster->copied_from = self;
+		return ARY_OK;
+	}
+	/* The store that was last copied from peer FROM could not be opened. That peer may be
+	 * damaged too, so try another. */
+	if (from == cluster->copied_from)
+		from = next_member(cluster, from);
+	return copy_store(cluster, from, err);
 }
 
 enum ary_status ary_cluster_bootstrap(struct ary_cluster *cluster, struct ary_store *store,

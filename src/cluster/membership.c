@@ -9,18 +9,16 @@
 #include "base/check.h"
 #include "base/diag.h"
 #include "cluster/cluster_private.h"
+#include "cluster/members/membership_timeout.h"
 
 enum {
 	/* A request to add a node fails if that node sends no HELLO within this time. A request
 	 * that needs a leadership transfer has the same timeout. */
 	HELLO_TIMEOUT_MS = 2000,
-	/* How long a configuration entry may take to reach a quorum. */
+	/* How long a configuration entry may wait for a quorum that makes no progress. */
 	COMMIT_TIMEOUT_MS = 10000,
 	/* How often the leader checks for members that have lost entries. */
 	LOST_CHECK_MS = 1000,
-	/* A standby (a new member that does not vote yet) is promoted to voter when it lacks at
-	 * most this many seqs. So it must have each Jump, which an older program refuses. */
-	VOTER_LAG_MAX = 10000,
 };
 
 struct ary_queued_request {
@@ -30,7 +28,7 @@ struct ary_queued_request {
 	/* the address of the member that `op` applies to; when adding: of the new node */
 	char address[ARY_MEMBER_ADDRESS_BYTES];
 	char successor[ARY_MEMBER_ADDRESS_BYTES]; /* for REPLACE: the new node */
-	uint64_t deadline_ms;
+	struct ary_membership_timeout timeout;
 	uint64_t seq; /* the request is done when this entry is committed; 0: not written yet */
 };
 
@@ -74,8 +72,7 @@ void ary_membership_begin(struct ary_membership *membership, struct ary_write *w
 
 	request->write = write;
 	request->op = change->op;
-	request->deadline_ms = ary_monotonic_ms(membership->cluster->options.env) +
-			       HELLO_TIMEOUT_MS;
+	request->timeout.limit_ms = HELLO_TIMEOUT_MS;
 	if (change->op == ARY_MEMBER_OPS || !copy_address(change->address, request->address) ||
 	    !copy_address(change->successor, request->successor)) {
 		free(request);
@@ -253,7 +250,7 @@ static enum ary_status write_change(struct attempt *attempt)
 {
 	attempt->raft_status = propose(attempt->membership, &attempt->members, attempt->now_ms,
 				       &attempt->request->seq, attempt->err);
-	attempt->request->deadline_ms = attempt->now_ms + COMMIT_TIMEOUT_MS;
+	attempt->request->timeout = (struct ary_membership_timeout){.limit_ms = COMMIT_TIMEOUT_MS};
 	return ARY_OK;
 }
 
@@ -270,7 +267,7 @@ static enum ary_status check_new_node(struct attempt *attempt, const char *addre
 	enum ary_status status = ary_peers_add(cluster->peers, address, &peer, err);
 	/* Wait if no peer index is free: a former member may be about to give one back. */
 	if (status != ARY_OK)
-		return status == ARY_BUSY && attempt->now_ms < attempt->request->deadline_ms
+		return status == ARY_BUSY && attempt->now_ms < attempt->request->timeout.deadline_ms
 			       ? ARY_OK
 			       : status;
 	membership->adding = peer;
@@ -284,7 +281,7 @@ static enum ary_status check_new_node(struct attempt *attempt, const char *addre
 	 * may send a HELLO only while it starts, so adding such a node may also fail with this
 	 * timeout. */
 	if (!out->is_known)
-		return attempt->now_ms < attempt->request->deadline_ms
+		return attempt->now_ms < attempt->request->timeout.deadline_ms
 			       ? ARY_OK
 			       : ary_fail(err, ARY_BUSY,
 					  "%s does not answer; start it first, with an empty "
@@ -342,7 +339,7 @@ static enum ary_status remove_at(struct attempt *attempt, const char *address)
 		 * gets the request. */
 		attempt->raft_status =
 			ary_cluster_yield_leadership(membership->cluster, attempt->err);
-		return attempt->now_ms < attempt->request->deadline_ms
+		return attempt->now_ms < attempt->request->timeout.deadline_ms
 			       ? ARY_OK
 			       : ary_fail(err, ARY_CONFLICT,
 					  "%s is the leader, and no other member can take over",
@@ -422,7 +419,7 @@ static enum ary_status transfer_leadership(struct attempt *attempt, const char *
 	if (can_participate(membership, member))
 		attempt->raft_status = ary_raft_transfer_leadership(raft, attempt->now_ms,
 								    member->id, attempt->err);
-	return attempt->now_ms < attempt->request->deadline_ms
+	return attempt->now_ms < attempt->request->timeout.deadline_ms
 		       ? ARY_OK
 		       : ary_fail(err, ARY_BUSY,
 				  "%s is not connected, or lacks the last writes, so it cannot be "
@@ -451,6 +448,17 @@ static enum ary_status try_request(struct attempt *attempt)
 
 /* ---- Changes that the leader makes without a request ---- */
 
+/* Whether the member at POSITION keeps up with the log, is connected, and has disk space. */
+static bool can_follow(struct ary_cluster *cluster, size_t position, uint64_t now_ms)
+{
+	uint64_t id = ary_raft_members(cluster->raft)->all[position].id;
+	size_t peer = ary_cluster_peer_of(cluster, id);
+
+	return ary_promotion_is_due(&cluster->membership.rounds[position], cluster->raft,
+				    atomic_load(&cluster->store), id, now_ms) &&
+	       ary_cluster_can_participate(cluster, peer) && !cluster->replies[peer].is_full;
+}
+
 /* Makes at most one of these membership changes:
  * - Promotes a standby to voter, once it has caught up.
  * - Removes a member that is being replaced, once its replacement has caught up. */
@@ -459,27 +467,23 @@ static enum ary_status promote_or_retire(struct ary_membership *membership, uint
 {
 	struct ary_cluster *cluster = membership->cluster;
 	struct ary_members members = *ary_raft_members(cluster->raft);
-	struct ary_raft_view view;
 	uint64_t seq;
 
-	ary_raft_view(cluster->raft, &view);
 	for (size_t i = 0; i < members.count; i++) {
 		struct ary_member *member = &members.all[i];
-		uint64_t match_seq = ary_raft_match_seq(cluster->raft, member->id);
 		const struct ary_member *old = ary_members_find(&members, member->replaces);
-		bool is_lagging = match_seq == 0 || match_seq + VOTER_LAG_MAX < view.last ||
-				  !is_present(membership, member);
 
 		if (member->role == ARY_MEMBER_STANDBY) {
 			member->role = ARY_MEMBER_VOTER;
-			if (is_lagging || !has_quorum(membership, &members)) {
+			if (!can_follow(cluster, i, now_ms) || !has_quorum(membership, &members)) {
 				member->role = ARY_MEMBER_STANDBY;
 				continue;
 			}
 			ary_diag(ARY_DIAG_INFO, "member_votes", "address=%s", member->address);
 			return propose(membership, &members, now_ms, &seq, err);
 		}
-		if (old == NULL || (member->role == ARY_MEMBER_LEARNER && is_lagging))
+		if (old == NULL ||
+		    (member->role == ARY_MEMBER_LEARNER && !can_follow(cluster, i, now_ms)))
 			continue;
 		if (old->id == cluster->node.id)
 			return ary_cluster_yield_leadership(cluster, err);
@@ -561,18 +565,23 @@ static void finish_committed(struct ary_membership *membership)
 enum ary_status ary_membership_run(struct ary_membership *membership, uint64_t now_ms,
 				   struct ary_error *err)
 {
-	struct ary_raft *raft = membership->cluster->raft;
+	const struct ary_cluster *cluster = membership->cluster;
 	struct ary_raft_view view;
 
-	ary_raft_view(raft, &view);
+	ary_raft_view(cluster->raft, &view);
 	if (!view.is_ready_leader) {
 		ary_membership_abort_all(membership);
 		return ARY_OK;
 	}
 	finish_committed(membership);
 	struct ary_queued_request *request = first_of(membership);
-	if (!ary_raft_may_write(raft)) {
-		if (request != NULL && now_ms >= request->deadline_ms)
+	bool is_connected = membership->adding != SIZE_MAX &&
+			    ary_peers_is_connected(cluster->peers, membership->adding);
+	if (request != NULL)
+		ary_membership_timeout_renew(&request->timeout, cluster->view.match_seqs,
+					     cluster->view.voters, is_connected, now_ms);
+	if (!ary_raft_may_write(cluster->raft)) {
+		if (request != NULL && now_ms >= request->timeout.deadline_ms)
 			give_up(membership, take_first(membership));
 		return ARY_OK;
 	}

@@ -21,6 +21,7 @@
 #include <stddef.h>
 #include <sys/queue.h>
 
+#include "cluster/members/promotion.h"
 #include "env/thread.h"
 #include "store/store.h"
 
@@ -50,6 +51,7 @@ struct ary_membership {
 	struct ary_queued_request_list requests;
 	size_t adding;	      /* the peer that is being added; SIZE_MAX: none */
 	uint64_t lost_due_ms; /* when to check again for members that lost entries */
+	struct ary_promotion_round rounds[ARY_MEMBERS_MAX]; /* by position in the member list */
 };
 
 void ary_membership_init(struct ary_membership *membership, struct ary_cluster *cluster);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Snapshot install (state transfer): a node gets the whole store of a peer, as a copy of its
  * segment files. The receiver pulls them over a connection of its own. Raft's InstallSnapshot
- * message only tells it to do so. */
+ * message only tells it to do so. repair/copy_stream.h describes the transfer of the files. */
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -9,9 +9,9 @@
 #include "base/diag.h"
 #include "base/number.h"
 #include "cluster/cluster_private.h"
+#include "cluster/repair/copy_stream.h"
 #include "cluster/repair/install_copy.h"
 #include "log/filename.h"
-#include "log/segment.h"
 #include "store/archive/retention.h"
 #include "store/core/log_cursor.h"
 #include "store/core/replicator.h"
@@ -19,100 +19,21 @@
 #include "store/feed/feed.h"
 
 enum {
-	COPY_CHUNK_BYTES = 256 * 1024,
-	/* A verification looks for a closed link after this many bytes. */
+	/* A verification sends COPY_WAIT after this many bytes. */
 	CHECK_BYTES = 8 << 20,
 	CONNECT_TIMEOUT_MS = 2000,
+	/* A copy fails if the other node is silent for this long. */
+	SILENCE_MS_MAX = 30000,
+	/* The sender compacts first if its stale bytes exceed STALE_FACTOR times its live bytes by
+	 * STALE_BYTES_MIN. */
+	STALE_FACTOR = 2,
+	STALE_BYTES_MIN = 4 << 20,
+	COMPACTION_POLL_MS = 50,
+	/* How often the receiver tells its peers how far it is. */
+	REPORT_MS = 200,
 };
 
 /* ---- Sending the files ---- */
-
-static enum ary_status send_numbers(struct ary_link *link, enum ary_frame_kind kind,
-				    const uint64_t *numbers, size_t count, struct ary_error *err)
-{
-	struct ary_buf frame = {0};
-
-	enum ary_status status =
-		ary_wire_put_numbers(&frame, kind, numbers, count)
-			? ary_link_send(link, frame.data, frame.size, err)
-			: ary_fail(err, ARY_NO_MEMORY, "no memory to send the store");
-	ary_buf_release(&frame);
-	return status;
-}
-
-/* Sends a frame of KIND whose body is the numbers FIRST and SECOND. For example, a FILE frame has
- * the number and the size of the segment that follows. */
-static enum ary_status announce(struct ary_link *link, enum ary_frame_kind kind, uint64_t first,
-				uint64_t second, struct ary_error *err)
-{
-	const uint64_t numbers[] = {first, second};
-
-	return send_numbers(link, kind, numbers, 2, err);
-}
-
-/* Sends SEGMENT, up to the size that it had when the list of segments was taken. */
-static enum ary_status send_segment(struct ary_link *link, const struct ary_pinned_segment *segment,
-				    uint8_t *chunk, struct ary_error *err)
-{
-	enum ary_status status = announce(link, ARY_FRAME_FILE,
-					  ary_segment_number(segment->segment), segment->bytes,
-					  err);
-	uint64_t offset = 0;
-
-	while (status == ARY_OK && offset < segment->bytes) {
-		size_t size = (size_t)ary_min_u64(segment->bytes - offset, COPY_CHUNK_BYTES);
-		size_t got;
-
-		status = ary_file_read_at(ary_segment_file(segment->segment), offset, chunk, size,
-					  &got, err);
-		if (status == ARY_OK && got < size)
-			status = ary_fail(err, ARY_IO, "a segment has become shorter");
-		if (status == ARY_OK)
-			status = ary_link_send(link, chunk, size, err);
-		offset += size;
-	}
-	return status;
-}
-
-struct verification {
-	const struct ary_link *link;
-	uint64_t bytes;
-};
-
-/* Called for each verified line. Cancels the verification if LINK has been closed. */
-static enum ary_status check_cancelled(void *context, const struct ary_scan_line *line,
-				       struct ary_error *err)
-{
-	struct verification *work = context;
-	uint64_t before = work->bytes;
-
-	work->bytes += line->line.size;
-	if (before / CHECK_BYTES == work->bytes / CHECK_BYTES)
-		return ARY_OK;
-	return ary_link_is_closed(work->link)
-		       ? ary_fail(err, ARY_CANCELLED, "one of the two nodes has stopped")
-		       : ARY_OK;
-}
-
-/* Verifies all segments before they are sent to the node that copies the store. That node deletes
- * its own segments to install these. If a record were damaged here, it might delete the only intact
- * version. */
-static enum ary_status verify_segments(struct ary_store *store, const struct ary_link *link,
-				       struct ary_error *err)
-{
-	struct verification work = {.link = link};
-	struct ary_log_cursor logs = {0};
-	uint64_t coming;
-	enum ary_status status =
-		ary_log_cursor_pin(store, 0, ARY_CURSOR_ALL_SEGMENTS, &logs, &coming, err);
-
-	for (size_t i = 0; status == ARY_OK && i < logs.count; i++)
-		status = ary_pinned_segment_verify(&logs.segments[i], check_cancelled, &work, err);
-	ary_log_cursor_release(&logs);
-	if (status == ARY_CORRUPT)
-		ary_replicator_report_damage(store, err);
-	return status;
-}
 
 /* A peer's request for a copy of the store. */
 struct copy_request {
@@ -125,29 +46,122 @@ struct copy_request {
 	/* if the peer is a member, only the leader may send the copy; a follower may be far
 	 * behind */
 	bool wants_leader;
+	uint64_t id; /* the peer's id; 0: its version knows neither COPY_WAIT nor COPY_PLAN */
+	uint64_t source_id; /* the node of whose store the peer has a part; 0: none */
 };
 
-static enum ary_status send_segments(struct ary_cluster *cluster, struct ary_store *store,
-				     struct ary_link *link, const struct copy_request *request,
-				     struct ary_error *err)
+struct sender {
+	struct ary_cluster *cluster;
+	struct ary_store *store;
+	struct copy_request request;
+	struct ary_copy_stream stream;
+	uint64_t verified_bytes;
+};
+
+/* Tells the receiver that its copy is being prepared. Fails if the link has been closed. */
+static enum ary_status keep_alive(struct sender *sender)
 {
+	if (ary_link_is_closed(sender->stream.link))
+		return ary_fail(sender->stream.err, ARY_CANCELLED,
+				"one of the two nodes has stopped");
+	return sender->request.id != 0
+		       ? ary_copy_stream_send_frame(&sender->stream, ARY_FRAME_COPY_WAIT, 0, 0)
+		       : ARY_OK;
+}
+
+static enum ary_status count_verified(void *context, const struct ary_scan_line *line,
+				      struct ary_error *err)
+{
+	struct sender *sender = context;
+	uint64_t before = sender->verified_bytes;
+
+	(void)err; /* the same as the stream's */
+	sender->verified_bytes += line->line.size;
+	return before / CHECK_BYTES == sender->verified_bytes / CHECK_BYTES ? ARY_OK
+									    : keep_alive(sender);
+}
+
+/* Verifies all segments before they are sent to the node that copies the store. That node deletes
+ * its own segments to install these. If a record were damaged here, it might delete the only intact
+ * version. */
+static enum ary_status verify_segments(struct sender *sender)
+{
+	struct ary_store *store = sender->store;
+	struct ary_error *err = sender->stream.err;
 	struct ary_log_cursor logs = {0};
 	uint64_t coming;
-	uint8_t *chunk = ary_alloc(COPY_CHUNK_BYTES);
-	enum ary_status status = request->has_data ? verify_segments(store, link, err) : ARY_OK;
+	enum ary_status status =
+		ary_log_cursor_pin(store, 0, ARY_CURSOR_ALL_SEGMENTS, &logs, &coming, err);
 
-	if (status == ARY_OK && request->kept_from > 0)
-		status = announce(link, ARY_FRAME_COPY_HEAD, ary_visibility_seq(store), 0, err);
-	if (status == ARY_OK)
-		status = ary_log_cursor_pin(store, 0, ARY_CURSOR_ALL_SEGMENTS, &logs, &coming, err);
-	for (size_t i = 0; status == ARY_OK && i < logs.count; i++) {
-		if (logs.segments[i].bytes > 0)
-			status = send_segment(link, &logs.segments[i], chunk, err);
-	}
+	for (size_t i = 0; status == ARY_OK && i < logs.count; i++)
+		status = ary_pinned_segment_verify(&logs.segments[i], count_verified, sender, err);
 	ary_log_cursor_release(&logs);
-	free(chunk);
-	return status == ARY_OK ? announce(link, ARY_FRAME_COPY_DONE, cluster->node.cluster, 0, err)
-				: status;
+	if (status == ARY_CORRUPT)
+		ary_replicator_report_damage(store, err);
+	return status;
+}
+
+/* Whether a compaction would make the copy much smaller. A resumed copy gets none, because it would
+ * replace the segments that the receiver has. */
+static bool should_compact(const struct sender *sender)
+{
+	struct ary_stats stats;
+
+	ary_store_stats(sender->store, &stats);
+	return sender->request.id != 0 && sender->request.source_id != sender->cluster->node.id &&
+	       sender->store->options.compact_stale_bytes > 0 &&
+	       stats.stale_bytes > STALE_FACTOR * stats.live_bytes + STALE_BYTES_MIN;
+}
+
+/* Drops the stale values that were spared for the receiver, or for the member that it replaces. If
+ * the compaction fails, the copy is only larger. */
+static enum ary_status compact(struct sender *sender)
+{
+	struct ary_cluster *cluster = sender->cluster;
+	struct ary_compaction_report report;
+	enum ary_status status = ARY_OK;
+
+	ary_mutex_lock(&cluster->lock);
+	cluster->unspared_id = sender->request.id;
+	ary_mutex_unlock(&cluster->lock);
+	uint64_t run = ary_store_compact_start(sender->store, false);
+	while (status == ARY_OK && !ary_store_is_hung(sender->store) &&
+	       ary_store_compaction_find(sender->store, run, &report) &&
+	       report.state == ARY_COMPACTION_RUNNING) {
+		ary_thread_sleep(COMPACTION_POLL_MS);
+		status = keep_alive(sender);
+	}
+	ary_mutex_lock(&cluster->lock);
+	cluster->unspared_id = 0;
+	ary_mutex_unlock(&cluster->lock);
+	return status;
+}
+
+static enum ary_status send_store(struct sender *sender)
+{
+	const struct copy_request *request = &sender->request;
+	struct ary_copy_stream *stream = &sender->stream;
+	struct ary_log_cursor logs = {0};
+	uint64_t coming;
+	enum ary_status status = keep_alive(sender);
+
+	if (status == ARY_OK && should_compact(sender))
+		status = compact(sender);
+	if (status == ARY_OK && request->has_data)
+		status = verify_segments(sender);
+	if (status == ARY_OK && request->kept_from > 0)
+		status = ary_copy_stream_send_frame(stream, ARY_FRAME_COPY_HEAD,
+						    ary_visibility_seq(sender->store), 0);
+	if (status == ARY_OK)
+		status = ary_log_cursor_pin(sender->store, 0, ARY_CURSOR_ALL_SEGMENTS, &logs,
+					    &coming, stream->err);
+	stream->block = ary_alloc(ARY_COPY_BLOCK_BYTES);
+	if (status == ARY_OK)
+		status = ary_copy_stream_send(stream, &logs, request->id != 0,
+					      sender->cluster->node.cluster);
+	free(stream->block);
+	ary_log_cursor_release(&logs);
+	return status;
 }
 
 /* Any node may send a copy to a new peer. But a peer that was a member already may have
@@ -171,17 +185,24 @@ void ary_cluster_serve_copy(void *context, struct ary_link *link, struct ary_byt
 	request.kept_from = ary_wire_number(&wire);
 	request.has_data = ary_wire_number(&wire) != 0;
 	request.wants_leader = ary_wire_number(&wire) != 0;
+	request.id = ary_wire_number(&wire);
+	request.source_id = ary_wire_number(&wire);
 	ary_cluster_view(cluster, &view);
 	struct ary_store *store = ary_cluster_enter(cluster);
 	if (store == NULL)
 		return;
 	/* The receiver reads nothing while it syncs, so a stalled connection is no error. */
 	ary_link_allow_pauses(link);
+	ary_link_set_timeout(link, SILENCE_MS_MAX);
+	struct sender sender = {.cluster = cluster,
+				.store = store,
+				.request = request,
+				.stream = {.link = link, .err = &err}};
 	bool may_send = request.kept_from > 0 && !request.wants_leader
 				? ary_visibility_seq(store) + 1 >= request.kept_from
 				: !request.was_member ||
 					  (view.is_leader && view.term >= request.term);
-	if (may_send && send_segments(cluster, store, link, &request, &err) != ARY_OK)
+	if (may_send && send_store(&sender) != ARY_OK)
 		ary_diag_failure(ARY_DIAG_WARN, "copy_broke_off", &err);
 	ary_cluster_leave(cluster);
 }
@@ -191,11 +212,10 @@ void ary_cluster_serve_copy(void *context, struct ary_link *link, struct ary_byt
 /* The receiver's state during one copy of the store. */
 struct copy {
 	struct ary_cluster *cluster;
-	struct ary_link *link;
-	struct ary_dir *logs;
+	uint64_t source_id; /* the sender's id */
+	struct ary_copy_stream stream;
 	struct ary_file *lock_file;
-	uint8_t *chunk;
-	uint64_t bytes;
+	uint64_t report_due_ms;
 	struct ary_error *err;
 };
 
@@ -240,71 +260,39 @@ static void note_data(struct ary_cluster *cluster, bool has_data)
 	ary_mutex_unlock(&cluster->lock);
 }
 
-/* A control frame of a copy (COPY_HEAD, FILE or COPY_DONE). Its body is two numbers, whose meaning
- * depends on `kind`. */
-struct announcement {
-	enum ary_frame_kind kind;
-	uint64_t first;
-	uint64_t second;
-};
-
-static enum ary_status receive_numbers(struct copy *copy, struct announcement *out)
+static void report_progress(void *context)
 {
-	enum { BODY_BYTES = 16 };
-	uint8_t bytes[ARY_FRAME_HEAD_BYTES + BODY_BYTES];
-	enum ary_status status = ary_link_receive(copy->link, bytes, sizeof(bytes), copy->err);
+	struct copy *copy = context;
+	const struct ary_copy_stream *stream = &copy->stream;
+	const struct ary_copy_progress progress = {stream->kept_bytes + stream->received_bytes,
+						   stream->total_bytes};
+	uint64_t now_ms = ary_monotonic_ms(copy->cluster->options.env);
 
-	if (status != ARY_OK)
-		return status;
-	struct ary_frame_head head = ary_frame_read_head(bytes);
-	struct ary_wire wire = {.rest = {bytes + ARY_FRAME_HEAD_BYTES, BODY_BYTES}};
-	if (head.size != BODY_BYTES ||
-	    (head.kind != ARY_FRAME_FILE && head.kind != ARY_FRAME_COPY_DONE &&
-	     head.kind != ARY_FRAME_COPY_HEAD))
-		return ary_fail(copy->err, ARY_CORRUPT, "the other node sends no files");
-	out->kind = (enum ary_frame_kind)head.kind;
-	out->first = ary_wire_number(&wire);
-	out->second = ary_wire_number(&wire);
-	return ARY_OK;
+	if (now_ms < copy->report_due_ms && progress.bytes != progress.total_bytes)
+		return;
+	copy->report_due_ms = now_ms + REPORT_MS;
+	ary_cluster_broadcast_copy_progress(copy->cluster, progress);
 }
 
-static enum ary_status receive_bytes(struct copy *copy, struct ary_file *file, uint64_t bytes)
+/* Receives the first frame that is no COPY_WAIT. */
+static enum ary_status await_sender(struct copy *copy, struct ary_copy_frame *out)
 {
-	enum ary_status status = ARY_OK;
-	uint64_t offset = 0;
+	const struct ary_cluster *cluster = copy->cluster;
+	/* A sender of version 0.4.0 is silent while it verifies its whole store. */
+	bool may_be_silent = cluster->has_data && cluster->node.source_id != copy->source_id;
+	enum ary_status status;
 
-	while (status == ARY_OK && offset < bytes) {
-		size_t size = (size_t)ary_min_u64(bytes - offset, COPY_CHUNK_BYTES);
-
-		status = ary_link_receive(copy->link, copy->chunk, size, copy->err);
-		if (status == ARY_OK)
-			status = ary_file_write_bulk(file, offset,
-						     (struct ary_bytes){copy->chunk, size},
-						     copy->err);
-		offset += size;
-	}
-	return status == ARY_OK ? ary_file_sync(file, copy->err) : status;
-}
-
-static enum ary_status receive_segment(struct copy *copy, uint64_t number, uint64_t bytes)
-{
-	char name[ARY_FILENAME_BYTES];
-	struct ary_file *file;
-
-	ary_filename_segment(number, name);
-	enum ary_status status =
-		ary_file_open(copy->logs, name, ARY_OPEN_CREATE_NEW, &file, copy->err);
-	if (status != ARY_OK)
-		return status;
-	status = receive_bytes(copy, file, bytes);
-	enum ary_status closed = ary_file_close(file, status == ARY_OK ? copy->err : NULL);
-	copy->bytes += bytes;
-	return status == ARY_OK ? closed : status;
+	ary_link_set_timeout(copy->stream.link, may_be_silent ? 0 : SILENCE_MS_MAX);
+	do {
+		status = ary_copy_stream_receive_frame(&copy->stream, out);
+		ary_link_set_timeout(copy->stream.link, SILENCE_MS_MAX);
+	} while (status == ARY_OK && out->kind == ARY_FRAME_COPY_WAIT);
+	return status;
 }
 
 /* Waits until the peer begins to send its store, and only then removes this node's old segments.
- * Sets *NEXT to the peer's announcement of the first file. */
-static enum ary_status begin_copy(struct copy *copy, struct announcement *next)
+ * Sets *NEXT to the first frame of the transfer. */
+static enum ary_status begin_copy(struct copy *copy, struct ary_copy_frame *next)
 {
 	struct ary_cluster *cluster = copy->cluster;
 	struct ary_node node = cluster->node;
@@ -312,20 +300,23 @@ static enum ary_status begin_copy(struct copy *copy, struct announcement *next)
 	 * Earlier program versions send no such frame, but they send a copy only if they have every
 	 * entry before our surviving tail. */
 	uint64_t head = ary_max_u64(cluster->surviving_tail.first, 1) - 1;
-	enum ary_status status = receive_numbers(copy, next);
+	enum ary_status status = await_sender(copy, next);
 
 	if (status == ARY_OK && next->kind == ARY_FRAME_COPY_HEAD) {
 		head = next->first;
-		status = receive_numbers(copy, next);
+		status = ary_copy_stream_receive_frame(&copy->stream, next);
 	}
 	if (status != ARY_OK)
 		return status;
+	if (next->kind != ARY_FRAME_COPY_PLAN && next->kind != ARY_FRAME_FILE)
+		return ary_fail(copy->err, ARY_CORRUPT, "the other node sends no files");
 	/* Remove this node's archive files. The copied segments do not refer to them, and may need
 	 * the disk space. */
 	status = ary_archive_remove(cluster->options.env, cluster->options.path, copy->err);
 	if (status != ARY_OK)
 		return status;
-	status = ary_install_copy_begin(cluster->root, copy->logs, head, &node,
+	uint64_t source_id = next->kind == ARY_FRAME_COPY_PLAN ? copy->source_id : 0;
+	status = ary_install_copy_begin(cluster->root, copy->stream.logs, head, source_id, &node,
 					&cluster->surviving_tail, copy->err);
 	note_node(cluster, &node);
 	if (status == ARY_OK)
@@ -336,20 +327,16 @@ static enum ary_status begin_copy(struct copy *copy, struct announcement *next)
 static enum ary_status receive_segments(struct copy *copy)
 {
 	struct ary_cluster *cluster = copy->cluster;
-	struct announcement next = {0};
+	struct ary_copy_frame next = {0};
+	uint64_t cluster_id = 0;
 	enum ary_status status = begin_copy(copy, &next);
 	struct ary_node node = cluster->node;
 
-	while (status == ARY_OK && next.kind == ARY_FRAME_FILE) {
-		status = receive_segment(copy, next.first, next.second);
-		if (status == ARY_OK)
-			status = receive_numbers(copy, &next);
-	}
 	if (status == ARY_OK)
-		status = ary_dir_sync_if_able(copy->logs, copy->err);
+		status = ary_copy_stream_receive(&copy->stream, next, &cluster_id);
 	if (status == ARY_OK)
-		status = ary_install_copy_finish(cluster->root, copy->logs, next.first, &node,
-						 copy->err);
+		status = ary_install_copy_finish(cluster->root, copy->stream.logs, cluster_id,
+						 &node, copy->err);
 	note_node(cluster, &node);
 	if (status == ARY_OK)
 		note_data(cluster, true);
@@ -374,11 +361,13 @@ enum ary_status ary_cluster_open_logs(struct ary_cluster *cluster, struct ary_di
 static enum ary_status send_request(struct copy *copy, bool wants_leader)
 {
 	const struct ary_cluster *cluster = copy->cluster;
-	const uint64_t numbers[] = {cluster->node.cluster != 0, cluster->vote.term,
-				    cluster->surviving_tail.first, cluster->has_data, wants_leader};
+	const uint64_t numbers[] = {
+		cluster->node.cluster != 0, cluster->vote.term, cluster->surviving_tail.first,
+		cluster->has_data,	    wants_leader,	cluster->node.id,
+		cluster->node.source_id};
 
-	return send_numbers(copy->link, ARY_FRAME_COPY, numbers, sizeof(numbers) / sizeof(*numbers),
-			    copy->err);
+	return ary_copy_stream_send_numbers(&copy->stream, ARY_FRAME_COPY, numbers,
+					    sizeof(numbers) / sizeof(*numbers));
 }
 
 /* Registers LINK, so that ary_cluster_cancel can break it. NULL unregisters it. */
@@ -401,7 +390,7 @@ static enum ary_status check_unused(struct copy *copy)
 
 	if (status != ARY_OK || node->cluster != 0 || node->is_copying)
 		return status;
-	status = ary_inventory_load_unchecked(copy->logs, &inventory, copy->err);
+	status = ary_inventory_load_unchecked(copy->stream.logs, &inventory, copy->err);
 	if (status != ARY_OK)
 		return status;
 	bool has_data = inventory.bytes > 0;
@@ -414,21 +403,30 @@ static enum ary_status check_unused(struct copy *copy)
 }
 
 enum ary_status ary_cluster_copy_from(struct ary_cluster *cluster, size_t from, bool wants_leader,
-				      struct ary_error *err)
+				      bool *has_advanced_out, struct ary_error *err)
 {
 	const struct ary_peers_options *peers = &cluster->options.peers;
-	struct copy copy = {.cluster = cluster, .err = err};
+	struct copy copy = {
+		.cluster = cluster,
+		.stream = {.err = err, .on_progress = report_progress, .context = &copy},
+		.err = err,
+	};
+	struct ary_copy_stream *stream = &copy.stream;
 	uint64_t begun_ms = ary_monotonic_ms(cluster->options.env);
 	enum ary_status status = ary_link_connect(ary_peers_address(cluster->peers, from),
-						  &peers->keys, CONNECT_TIMEOUT_MS, &copy.link,
+						  &peers->keys, CONNECT_TIMEOUT_MS, &stream->link,
 						  err);
 
+	*has_advanced_out = false;
 	if (status != ARY_OK)
 		return status;
-	ary_link_allow_pauses(copy.link);
-	copy.chunk = ary_alloc(COPY_CHUNK_BYTES);
-	set_copy_link(cluster, copy.link);
-	status = ary_cluster_open_logs(cluster, &copy.logs, &copy.lock_file, err);
+	ary_mutex_lock(&cluster->lock);
+	copy.source_id = cluster->hellos[from].id;
+	ary_mutex_unlock(&cluster->lock);
+	ary_link_allow_pauses(stream->link);
+	stream->block = ary_alloc(ARY_COPY_BLOCK_BYTES);
+	set_copy_link(cluster, stream->link);
+	status = ary_cluster_open_logs(cluster, &stream->logs, &copy.lock_file, err);
 	if (status == ARY_OK)
 		status = check_unused(&copy);
 	if (status == ARY_OK)
@@ -436,13 +434,15 @@ enum ary_status ary_cluster_copy_from(struct ary_cluster *cluster, size_t from, 
 	if (status == ARY_OK)
 		status = receive_segments(&copy);
 	set_copy_link(cluster, NULL);
-	ary_link_close(copy.link);
-	ary_dir_close(copy.logs);
+	ary_link_close(stream->link);
+	ary_dir_close(stream->logs);
 	ary_file_close(copy.lock_file, NULL);
-	free(copy.chunk);
+	free(stream->block);
+	*has_advanced_out = stream->received_bytes > 0;
 	if (status == ARY_OK)
-		ary_diag(ARY_DIAG_INFO, "store_copied", "from=%s bytes=%" PRIu64 " ms=%" PRIu64,
-			 ary_peers_name(cluster->peers, from), copy.bytes,
-			 ary_monotonic_ms(cluster->options.env) - begun_ms);
+		ary_diag(ARY_DIAG_INFO, "store_copied",
+			 "from=%s bytes=%" PRIu64 " ms=%" PRIu64 " kept_bytes=%" PRIu64,
+			 ary_peers_name(cluster->peers, from), stream->received_bytes,
+			 ary_monotonic_ms(cluster->options.env) - begun_ms, stream->kept_bytes);
 	return status;
 }

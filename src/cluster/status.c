@@ -207,6 +207,21 @@ static void add_progress_locked(const struct ary_cluster *cluster, size_t peer,
 	}
 }
 
+/* Whether compaction need not spare the entries that PEER lacks: PEER is about to get a copy from
+ * this node, or is down and is being replaced by the member that gets the copy. */
+static bool is_unspared_locked(const struct ary_cluster *cluster, size_t peer)
+	ARY_REQUIRES(&cluster->lock)
+{
+	uint64_t id = cluster->view.ids[peer];
+
+	if (cluster->unspared_id == 0 || id == 0)
+		return false;
+	const struct ary_member *receiver =
+		ary_members_find(ary_raft_members(cluster->raft), cluster->unspared_id);
+	return id == cluster->unspared_id || (receiver != NULL && receiver->replaces == id &&
+					      !ary_peers_has_incoming(cluster->peers, peer));
+}
+
 void ary_cluster_advance_replicated_seq(struct ary_cluster *cluster)
 {
 	struct ary_store *store = atomic_load(&cluster->store);
@@ -224,7 +239,7 @@ void ary_cluster_advance_replicated_seq(struct ary_cluster *cluster)
 		add_progress_locked(cluster, peer, &member);
 		/* A full member may never reach the deletes that would make room for it. Its way
 		 * out is a copy of the compacted store. */
-		if (!member.is_full)
+		if (!member.is_full && !is_unspared_locked(cluster, peer))
 			seq = ary_min_u64(seq, member.seq);
 	}
 	ary_mutex_unlock(&cluster->lock);
@@ -249,6 +264,58 @@ static bool has_lost_data_locked(const struct ary_cluster *cluster, size_t peer)
 	return id != 0 && id != cluster->node.id;
 }
 
+void ary_cluster_broadcast_copy_progress(struct ary_cluster *cluster,
+					 struct ary_copy_progress progress)
+{
+	const uint64_t numbers[] = {progress.bytes, progress.total_bytes};
+	struct ary_buf frame = {0};
+	bool fits = ary_wire_put_numbers(&frame, ARY_FRAME_COPY_PROGRESS, numbers, 2);
+
+	ary_mutex_lock(&cluster->lock);
+	cluster->copied = progress;
+	ary_mutex_unlock(&cluster->lock);
+	for (size_t peer = 0; fits && peer < ary_peers_count(cluster->peers); peer++) {
+		if (peer != cluster->options.peers.self)
+			(void)ary_peers_send(cluster->peers, peer, ary_buf_view(&frame));
+	}
+	ary_buf_release(&frame);
+}
+
+bool ary_cluster_handle_copy_progress(struct ary_cluster *cluster, size_t from,
+				      struct ary_bytes body)
+{
+	struct ary_wire wire = {.rest = body};
+	struct ary_copy_progress progress;
+
+	progress.bytes = ary_wire_number(&wire);
+	progress.total_bytes = ary_wire_number(&wire);
+	if (wire.is_bad)
+		return false;
+	ary_mutex_lock(&cluster->lock);
+	cluster->hellos[from].copied = progress;
+	ary_mutex_unlock(&cluster->lock);
+	return true;
+}
+
+/* Fills OUT with whether PEER is copying a store, and how far it is. The HELLO of such a peer
+ * states no cluster, unless the peer has found damage since. It sends the next HELLO when its store
+ * is open. */
+static void add_copy_locked(const struct ary_cluster *cluster, size_t peer,
+			    struct ary_cluster_member *out) ARY_REQUIRES(&cluster->lock)
+{
+	const struct ary_hello *hello = &cluster->hellos[peer];
+	bool is_self = peer == cluster->options.peers.self;
+	bool has_reported = hello->copied.bytes > 0 || hello->copied.total_bytes > 0;
+
+	if (is_self)
+		out->is_copying = cluster->node.is_copying;
+	else if (hello->is_known && hello->id == cluster->view.ids[peer])
+		out->is_copying = (hello->cluster == 0 || (has_reported && hello->known_as == 0)) &&
+				  ary_peers_has_incoming(cluster->peers, peer);
+	if (out->is_copying)
+		out->copied = is_self ? cluster->copied : hello->copied;
+}
+
 /* Appends PEER to the members of OUT. */
 static void add_member_locked(struct ary_cluster *cluster, size_t peer,
 			      struct ary_cluster_state *out) ARY_REQUIRES(&cluster->lock)
@@ -266,6 +333,7 @@ static void add_member_locked(struct ary_cluster *cluster, size_t peer,
 	/* If the member has lost its data, the leader's match index for it is stale. */
 	if (!member->has_lost_data)
 		add_progress_locked(cluster, peer, member);
+	add_copy_locked(cluster, peer, member);
 	snprintf(member->version, sizeof(member->version), "%s",
 		 peer == cluster->options.peers.self ? cluster->options.version
 						     : cluster->hellos[peer].version);

@@ -9,6 +9,7 @@
 #include "api/message/context.h"
 #include "api/message/problem.h"
 #include "api/message/response.h"
+#include "api/message/uri.h"
 #include "base/number.h"
 
 void ary_api_set_cluster(struct ary_api *api, struct ary_cluster *cluster)
@@ -54,11 +55,22 @@ const char *ary_report_role(const struct ary_cluster_state *state, size_t peer,
 		return "leader";
 	if (state->members[peer].is_learner)
 		return "copy";
+	if (state->members[peer].is_copying)
+		return "joining";
 	return state->members[peer].is_voter || state->is_forming ? "follower" : "joining";
 }
 
+static json_t *describe_copy(struct ary_copy_progress progress)
+{
+	json_t *root = json_object();
+
+	ary_json_number(&root, "bytes", progress.bytes);
+	ary_json_number(&root, "total_bytes", progress.total_bytes);
+	return root;
+}
+
 static json_t *describe(const struct ary_cluster_state *state, size_t peer,
-			struct ary_bytes removed)
+			struct ary_bytes removed, bool with_progress)
 {
 	const struct ary_cluster_member *member = &state->members[peer];
 	int64_t lag = ary_report_lag(state, peer);
@@ -77,17 +89,20 @@ static json_t *describe(const struct ary_cluster_state *state, size_t peer,
 		     *member->version != '\0' ? json_string(member->version) : json_null());
 	ary_json_set(&root, "clock_ahead_ms",
 		     member->has_clock ? json_integer(member->ahead_ms) : json_null());
+	if (with_progress)
+		ary_json_set(&root, "copying",
+			     member->is_copying ? describe_copy(member->copied) : json_null());
 	return root;
 }
 
 void ary_report_write_cluster(struct ary_response *response, const struct ary_cluster_state *state,
-			      struct ary_bytes removed)
+			      struct ary_bytes removed, bool with_progress)
 {
 	json_t *root = json_object();
 	json_t *members = json_array();
 
 	for (size_t peer = 0; peer < state->count; peer++)
-		ary_json_append(&members, describe(state, peer, removed));
+		ary_json_append(&members, describe(state, peer, removed, with_progress));
 	ary_json_set(&root, "leader", address_of(state, state->leader));
 	ary_json_set(&root, "self", address_of(state, state->self));
 	ary_json_number(&root, "term", state->term);
@@ -99,13 +114,17 @@ void ary_report_write_cluster(struct ary_response *response, const struct ary_cl
 enum ary_step ary_admin_cluster(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_cluster_state state;
+	bool with_progress = false;
 
 	if (api->cluster == NULL)
 		return ary_problem_respond(call, ARY_PROBLEM_NO_SUCH_RESOURCE,
 					   "this server is not part of a cluster; start it with "
 					   "--peers for replication");
+	enum ary_step step = ary_query_flag(call, "progress", &with_progress);
+	if (step != ARY_STEP_GO_ON)
+		return step;
 	ary_cluster_describe(api->cluster, &state);
-	ary_report_write_cluster(&call->response, &state, ary_bytes_of(""));
+	ary_report_write_cluster(&call->response, &state, ary_bytes_of(""), with_progress);
 	return ARY_STEP_RESPOND;
 }
 
@@ -225,6 +244,7 @@ static const char *role_of(const json_t *object)
 static bool read_member(const json_t *object, struct ary_cluster_member *member)
 {
 	const char *address = json_string_value(json_object_get(object, "address"));
+	const json_t *copying = json_object_get(object, "copying");
 
 	if (address == NULL || strlen(address) >= sizeof(member->address))
 		return false;
@@ -236,6 +256,8 @@ static bool read_member(const json_t *object, struct ary_cluster_member *member)
 		.is_full = json_is_true(json_object_get(object, "disk_full")),
 		.has_lost_data = json_is_true(json_object_get(object, "data_lost")),
 		.is_lagging = json_is_true(json_object_get(object, "lagging")),
+		.is_copying = json_is_object(copying),
+		.copied = {number_of(copying, "bytes"), number_of(copying, "total_bytes")},
 	};
 	const char *version = json_string_value(json_object_get(object, "version"));
 	if (version != NULL && strlen(version) < sizeof(member->version))

@@ -37,8 +37,8 @@ void ary_report_write_compaction(struct ary_response *response, unsigned status,
 				 const struct ary_compaction_report *report);
 
 /* Returns the role of member PEER: "leader", "follower", "copy" (a learner), "joining" (still
- * catching up) or "removed". REMOVED is empty, or the address of a node that has just been removed.
- * STATE may still list that node, like one that is joining. */
+ * copying or catching up) or "removed". REMOVED is empty, or the address of a node that has just
+ * been removed. STATE may still list that node, like one that is joining. */
 const char *ary_report_role(const struct ary_cluster_state *state, size_t peer,
 			    struct ary_bytes removed);
 
@@ -48,9 +48,10 @@ int64_t ary_report_lag(const struct ary_cluster_state *state, size_t peer);
 /* Whether MEMBER is connected, and its clock skew is large enough for a warning. */
 bool ary_report_has_clock_skew(const struct ary_cluster_member *member);
 
-/* Writes the cluster's STATE as the JSON body of RESPONSE. For REMOVED, see ary_report_role. */
+/* Writes the cluster's STATE as the JSON body of RESPONSE. For REMOVED, see ary_report_role.
+ * WITH_PROGRESS adds `copying` to each member. */
 void ary_report_write_cluster(struct ary_response *response, const struct ary_cluster_state *state,
-			      struct ary_bytes removed);
+			      struct ary_bytes removed, bool with_progress);
 
 /* Reads the response to POST or GET /compact. CORRUPT if REPLY is not a JSON object, or has no
  * state. */

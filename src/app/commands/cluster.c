@@ -125,6 +125,22 @@ static bool report_full_disks(const struct ary_cluster_state *state)
 	return is_any;
 }
 
+static void report_copy(const struct ary_cluster_member *member)
+{
+	const struct ary_copy_progress *copied = &member->copied;
+
+	if (copied->total_bytes > 0)
+		ary_warn("%s is still joining: it has copied %" PRIu64 " of %" PRIu64
+			 " bytes (%" PRIu64 " %%)",
+			 member->address, copied->bytes, copied->total_bytes,
+			 100 * copied->bytes / copied->total_bytes);
+	else if (copied->bytes > 0)
+		ary_warn("%s is still joining: it has copied %" PRIu64 " bytes", member->address,
+			 copied->bytes);
+	else
+		ary_warn("%s is still joining: it is copying the store", member->address);
+}
+
 /* Warns about a problem of member PEER, other than a full disk. Returns whether it has warned.
  * Without IS_CHECK (--check), skips problems that the table already shows. */
 static bool report_member(const struct ary_cluster_state *state, size_t peer, bool is_check)
@@ -137,6 +153,10 @@ static bool report_member(const struct ary_cluster_state *state, size_t peer, bo
 		ary_warn("%s has lost its data and does not count toward the quorum; run "
 			 "'aryavarth cluster replace %s %s'",
 			 address, address, address);
+		return true;
+	}
+	if (member->is_connected && member->is_copying) {
+		report_copy(member);
 		return true;
 	}
 	if (!member->is_connected)
@@ -234,7 +254,11 @@ static void advise_routes(const struct ary_config *config, const struct ary_endp
 static enum ary_exit send_request(const struct ary_config *config, enum ary_method method,
 				  const char *path)
 {
-	const struct ary_transfer_request request = {.method = method, .path = path};
+	const struct ary_transfer_request request = {
+		.method = method,
+		.path = path,
+		.is_slow = method == ARY_POST && !config->is_set[ARY_OPTION_health_timeout_ms],
+	};
 	struct ary_transfer transfer = {.curl = NULL};
 	struct ary_endpoint server;
 	struct ary_error err;
@@ -333,7 +357,9 @@ enum ary_exit ary_cmd_cluster(const struct ary_config *config)
 	if (config->cluster_check && has_change)
 		return ary_complain(ARY_EXIT_USAGE, "--check takes no change; run it afterwards");
 	if (!has_change) {
-		enum ary_exit code = send_request(config, ARY_GET, "/cluster");
+		enum ary_exit code =
+			send_request(config, ARY_GET,
+				     config->cluster_json ? "/cluster" : "/cluster?progress");
 
 		/* With --check, a node that does not answer counts as unhealthy. */
 		return config->cluster_check && code == ARY_EXIT_STORE ? ARY_EXIT_MISS : code;

@@ -93,7 +93,7 @@ bool ary_transfer_finds_busy(struct ary_transfer *transfer)
 
 	if (!ary_transfer_is_write(transfer) || transfer->times_sent == 0 ||
 	    server->config->is_set[ARY_OPTION_timeout_ms] ||
-	    server->timeout_ms != server->config->timeout_ms ||
+	    (server->timeout_ms != server->config->timeout_ms && !transfer->request.is_slow) ||
 	    now_ms - transfer->progress_ms >= ARY_FAILOVER_BUSY_MS)
 		return false;
 	if (transfer->pinged_ms == 0 || now_ms - transfer->pinged_ms >= SILENCE_MS_MAX)

@@ -31,7 +31,7 @@ enum {
 /* Whether REQUEST may take arbitrarily long, so that only its time without progress is limited. */
 static bool may_take_long(const struct ary_transfer_request *request)
 {
-	return request->source != NULL || request->sink != NULL ||
+	return request->is_slow || request->source != NULL || request->sink != NULL ||
 	       request->body.size > SHORT_BYTES_MAX;
 }
 

@@ -68,6 +68,7 @@ struct ary_transfer_request {
 	bool (*should_stop)(void *context);
 	/* no failover: the request is about the node that has got the last request */
 	bool is_pinned;
+	bool is_slow; /* pings prolong this write, whatever its size and its timeout */
 };
 
 /* A libcurl handle and the result of its last request. The caller allocates this, zeroed, and does

@@ -7,6 +7,7 @@
 
 struct sweep {
 	struct ary_dir *dir;
+	bool keeps_segments;
 	enum ary_status status;
 	struct ary_error *err;
 };
@@ -15,16 +16,19 @@ static bool remove_segment(void *context, const char *name)
 {
 	struct sweep *sweep = context;
 	uint64_t number;
-	if (ary_filename_parse(name, &number) != ARY_FILENAME_FOREIGN)
+	enum ary_filename_kind kind = ary_filename_parse(name, &number);
+	if (kind != ARY_FILENAME_FOREIGN &&
+	    !(kind == ARY_FILENAME_SEGMENT && sweep->keeps_segments))
 		sweep->status = ary_dir_unlink(sweep->dir, name, sweep->err);
 	return sweep->status == ARY_OK;
 }
 
-/* Removes the segments, and the files that describe them. */
-static enum ary_status clear(struct ary_dir *root, struct ary_dir *logs, struct ary_error *err)
+/* Removes the files that describe the segments. Removes the segments too, unless KEEPS_SEGMENTS. */
+static enum ary_status clear(struct ary_dir *root, struct ary_dir *logs, bool keeps_segments,
+			     struct ary_error *err)
 {
 	static const char *const names[] = {ARY_FILENAME_WATERMARK, ARY_FILENAME_CHECKPOINT};
-	struct sweep sweep = {.dir = logs, .err = err};
+	struct sweep sweep = {.dir = logs, .keeps_segments = keeps_segments, .err = err};
 	enum ary_status status = ary_dir_list(logs, remove_segment, &sweep, err);
 	if (status == ARY_OK)
 		status = sweep.status;
@@ -36,10 +40,11 @@ static enum ary_status clear(struct ary_dir *root, struct ary_dir *logs, struct 
 }
 
 enum ary_status ary_install_copy_begin(struct ary_dir *root, struct ary_dir *logs, uint64_t head,
-				       struct ary_node *node, struct ary_surviving_tail *tail,
-				       struct ary_error *err)
+				       uint64_t source_id, struct ary_node *node,
+				       struct ary_surviving_tail *tail, struct ary_error *err)
 {
 	struct ary_node next = *node;
+	bool resumes = source_id != 0 && node->is_copying && !node->has_own_log;
 	uint64_t first = tail->first;
 	enum ary_status status = ARY_OK;
 	if (!node->is_copying)
@@ -50,13 +55,14 @@ enum ary_status ary_install_copy_begin(struct ary_dir *root, struct ary_dir *log
 	 * cleared the flag there. */
 	next.is_copying = true;
 	next.has_own_log = false;
+	next.source_id = source_id;
 	if (status == ARY_OK)
 		status = ary_node_write(root, &next, err);
 	if (status != ARY_OK)
 		return status;
 	*node = next;
 	tail->first = first;
-	return clear(root, logs, err);
+	return clear(root, logs, resumes, err);
 }
 
 enum ary_status ary_install_copy_finish(struct ary_dir *root, struct ary_dir *logs,

@@ -17,14 +17,16 @@
 #include "store/datadir/node_file.h"
 
 /* Removes the old segments, to make way for a copy of a peer's store. That copy has at least all
- * entries up to seq HEAD.
+ * entries up to seq HEAD. SOURCE_ID is the peer's id if the peer can resume a copy, or else 0. With
+ * such a peer, the segments of an interrupted copy stay (copy_stream.h).
  *
  * First saves the entries of the surviving TAIL in the file KEPT. This is skipped if TAIL is empty
  * (`first` is 0), or if an earlier copy was interrupted. Then notes the copy in the file NODE.
  * *NODE and *TAIL are updated at that point, even if removing the segments fails. Fails with IO,
  * NO_SPACE or NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_install_copy_begin(struct ary_dir *root, struct ary_dir *logs,
-						      uint64_t head, struct ary_node *node,
+						      uint64_t head, uint64_t source_id,
+						      struct ary_node *node,
 						      struct ary_surviving_tail *tail,
 						      struct ary_error *err);
 

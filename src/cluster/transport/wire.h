@@ -39,6 +39,12 @@ enum ary_frame_kind {
 	ARY_FRAME_CLOCK, /* a clock probe: asks for the receiver's wall clock */
 	ARY_FRAME_CLOCK_DONE,
 	ARY_FRAME_TIMELINES, /* the leader's timelines (cluster/divergence.h) */
+	ARY_FRAME_COPY_WAIT, /* the sender of a copy is still preparing it */
+	/* These three resume a copy (cluster/repair/copy_stream.h). */
+	ARY_FRAME_COPY_PLAN,
+	ARY_FRAME_COPY_HELD,
+	ARY_FRAME_COPY_CONFIRMED,
+	ARY_FRAME_COPY_PROGRESS, /* to all peers: how much of a store the sender has copied */
 };
 
 enum {

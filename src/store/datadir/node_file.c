@@ -53,6 +53,9 @@ enum ary_status ary_node_write(struct ary_dir *root, const struct ary_node *node
 			       node->id, node->cluster, node->is_copying ? "true" : "false",
 			       node->has_own_log ? "true" : "false", node->lost_id, node->store_id);
 
+	if (node->source_id != 0)
+		printed += snprintf(line + printed, sizeof(line) - (size_t)printed,
+				    ",\"source\":%" PRIu64, node->source_id);
 	return ary_small_file_replace(root, ARY_FILENAME_NODE, line, printed, err);
 }
 
@@ -73,6 +76,8 @@ static enum ary_status read_node(struct ary_bytes line, struct ary_node *out, st
 		status = read_number(line, "lost", 0, &node.lost_id, err);
 	if (status == ARY_OK && ary_small_file_find(line, "store", &value))
 		status = read_number(line, "store", 0, &node.store_id, err);
+	if (status == ARY_OK && ary_small_file_find(line, "source", &value))
+		status = read_number(line, "source", 0, &node.source_id, err);
 	if (status == ARY_OK)
 		*out = node;
 	return status;

@@ -24,7 +24,8 @@ struct ary_node {
 	bool has_own_log;
 	/* the node's previous id, if it lost acknowledged records and took a new id; else 0 */
 	uint64_t lost_id;
-	uint64_t store_id; /* the store's id while it belongs to no cluster; 0: none */
+	uint64_t store_id;  /* the store's id while it belongs to no cluster; 0: none */
+	uint64_t source_id; /* the node with which an unfinished copy can resume; 0: none */
 };
 
 /* Returns the id of the store that NODE belongs to, or 0 if it has none. All nodes of a cluster

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
 # Promise: the machine that has data begins a cluster with it, and the others copy it. A machine
-# that was away for too long copies it again. Whatever breaks off a copy, it is made anew, and it
-# does not hold up the end of either machine.
+# that was away for too long copies it again. Whatever breaks off a copy, it is finished later, and
+# it does not hold up the end of either machine.
 # Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
@@ -51,7 +51,7 @@ for command in list verify; do
 done
 
 # It is killed at the beginning of the next attempt, most often before it has all.
-rm "$work/store3/logs/0.log"
+check "the file that failed is gone" [ ! -e "$work/store3/logs/0.log" ]
 start_node 3
 check "a copy begins" wait_for test -s "$work/store3/logs/0.log"
 stop KILL 3

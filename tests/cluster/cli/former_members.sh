@@ -12,7 +12,8 @@
 
 # has_peers PID COUNT: the process has COUNT threads that send to peers, and COUNT that receive.
 has_peers() {
-	cat /proc/"$1"/task/*/comm >"$work/threads" 2>/dev/null
+	# A thread may end before its name is read.
+	cat /proc/"$1"/task/*/comm >"$work/threads" 2>/dev/null || :
 	[ "$(count peer-out "$work/threads") $(count peer-in "$work/threads")" = "$2 $2" ]
 }
 

@@ -114,8 +114,8 @@ enum ary_status heal_finish(struct heal *heal, const struct heal_copy *copy, str
 
 	if (status != ARY_OK)
 		return status;
-	status = ary_install_copy_begin(root, logs, copy->head, &heal->node, &heal->surviving_tail,
-					err);
+	status = ary_install_copy_begin(root, logs, copy->head, 0, &heal->node,
+					&heal->surviving_tail, err);
 	for (size_t i = 0; status == ARY_OK && i < copy->files.cache.count; i++)
 		status = receive_file(logs, sim_disk_entry(&copy->files, i), err);
 	if (status == ARY_OK)

@@ -2,7 +2,7 @@
 /* Promise: a node accepts an AppendEntries only if no entry is missing in it, and if a Jump is its
  * only entry. A peer counts as able to store a Jump only if its HELLO says so. A progress
  * report may lack the skipped seqs, and its stall ends with its leader. A node keeps each leader's
- * timelines, if they are whole.
+ * timelines, if they are whole. A copy's progress lasts until the next HELLO.
  *
  * ARYAVARTH_SEED: the first random message. */
 /* Tier: tsan */
@@ -189,6 +189,24 @@ TEST(a_progress_report_has_skipped_seqs_or_none)
 				 body.size % 16 == 0);
 	assert_true(ary_cluster_handle_progress(cluster, PEER, ary_buf_view(&body)));
 	assert_int_equal(cluster->progress.skipped[0], 0);
+	ary_buf_release(&body);
+}
+
+TEST(the_progress_of_a_copy_must_be_whole_and_ends_with_a_hello)
+{
+	struct ary_buf body = {0};
+
+	put_pair(&body, 3, 4);
+	put_pair(&body, 5, 6); /* a later version may send more */
+	for (; body.size > 0; body.size--)
+		assert_int_equal(ary_cluster_handle_copy_progress(cluster, PEER,
+								  ary_buf_view(&body)),
+				 body.size >= 16);
+	assert_int_equal(cluster->hellos[PEER].copied.bytes, 3);
+	assert_int_equal(cluster->hellos[PEER].copied.total_bytes, 4);
+	assert_true(ary_cluster_put_hello(cluster, 0, &body));
+	assert_true(ary_cluster_handle_hello(cluster, PEER, ary_buf_view(&body)));
+	assert_int_equal(cluster->hellos[PEER].copied.total_bytes, 0);
 	ary_buf_release(&body);
 }
 

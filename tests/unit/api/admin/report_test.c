@@ -318,7 +318,7 @@ TEST(a_node_that_was_just_removed_is_not_joining)
 	struct ary_response response = {.status = 0};
 	struct ary_cluster_state read;
 
-	ary_report_write_cluster(&response, &written, ary_bytes_of("b:1"));
+	ary_report_write_cluster(&response, &written, ary_bytes_of("b:1"), false);
 	assert_non_null(memmem(response.body.data, response.body.size, expected, strlen(expected)));
 	assert_int_equal(read_cluster(response.body, &read, NULL), ARY_OK);
 	assert_false(read.members[1].is_voter);
@@ -346,7 +346,7 @@ TEST(a_cluster_is_read_as_it_was_written)
 	struct ary_response response = {.status = 0};
 	struct ary_cluster_state read;
 
-	ary_report_write_cluster(&response, &written, ary_bytes_of(""));
+	ary_report_write_cluster(&response, &written, ary_bytes_of(""), false);
 	assert_int_equal(response.status, 200);
 	assert_int_equal(read_cluster(response.body, &read, NULL), ARY_OK);
 	assert_int_equal(read.self, 1);

@@ -65,9 +65,9 @@ TEST(missing_files_say_nothing)
 TEST(what_was_stored_last_comes_back)
 {
 	static const struct ary_vote votes[] = {{1, 0}, {1, 7}, {ARY_SEQ_MAX, ARY_SEQ_MAX}};
-	static const struct ary_node nodes[] = {{1, 0, false, false, 0, 0},
+	static const struct ary_node nodes[] = {{1, 0, false, false, 0, 0, 0},
 						{ARY_SEQ_MAX, ARY_SEQ_MAX, true, true, ARY_SEQ_MAX,
-						 ARY_SEQ_MAX}};
+						 ARY_SEQ_MAX, ARY_SEQ_MAX}};
 
 	for (size_t i = 0; i < 3; i++) {
 		struct ary_vote vote;
@@ -88,6 +88,7 @@ TEST(what_was_stored_last_comes_back)
 		assert_int_equal(node.has_own_log, nodes[i].has_own_log);
 		assert_int_equal(node.lost_id, nodes[i].lost_id);
 		assert_int_equal(node.store_id, nodes[i].store_id);
+		assert_int_equal(node.source_id, nodes[i].source_id);
 	}
 }
 

@@ -1,0 +1,117 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: MIT
+# Promise: a copy lacks the stale values that were spared for a lost node. It resumes inside a file
+# after a kill, and outlasts a compaction. `cluster` shows its progress, and calls no copying node a
+# follower. A node whose copy a purge has outdated votes only after the next copy. A slow write
+# does not make `cluster add` fail.
+# Tier: tsan
+# shellcheck disable=SC2154 # set by shell.sh and cluster.sh
+
+# shellcheck source=tests/lib/shell.sh
+. "$(dirname "$0")/../../lib/shell.sh"
+# shellcheck source=tests/lib/cluster.sh
+. "$top/tests/lib/cluster.sh"
+
+cd "$work" || exit 1
+export STUCK_WRITE_FILE=$work/stuck
+make_preloading stuck_write
+
+# start_stuck N: starts node N, whose copy halts after 1 MiB until the file `stuck` is removed.
+start_stuck() {
+	touch stuck
+	start_through stuck_write "$1"
+}
+
+has_first_mib() {
+	[ -n "$(find "store$1/logs" -size 1048576c)" ]
+}
+
+# shows_copy N URL [TEXT]: the node at URL says that node N is copying, with TEXT.
+shows_copy() {
+	"$aryavarth" cluster --server "$2" >table 2>&1 && grep -q ":707$1  joining" table &&
+		grep -q ":707$1 is still joining: ${3-}" table
+}
+
+# copied N FIELD: prints a field of the last store_copied of node N.
+copied() {
+	sed -n "s/.*event=store_copied.* $2=\([0-9]*\).*/\1/p" "log$1" | tail -n 1
+}
+
+is_healthy() {
+	"$aryavarth" cluster --check --server "$url_1"
+}
+
+# purge: drops a new entry from the logs of nodes 1 and 2.
+purge() {
+	check "a secret" ask_retrying 201 -X PUT -d secret "$url_1/keys/secret"
+	check "it is deleted" ask_retrying 204 -X DELETE "$url_1/keys/secret"
+	check "a later value" ask_retrying 204 -X PUT -d later "$url_1/keys/small"
+	expect 0 compact --full --server "$url_2"
+	expect 0 compact --full --server "$url_1"
+}
+
+start_steady
+stop KILL 3
+head -c 1000000 /dev/urandom >large
+check "a small value" ask_retrying 201 -X PUT -d first "$url_1/keys/small"
+check "a large value" ask_retrying 201 -T large "$url_1/keys/large"
+for _ in 1 2 3 4 5 6; do
+	check "it is overwritten" ask_retrying 204 -T large "$url_1/keys/large"
+done
+check "node 2 has it" wait_for has_file 2 large large
+
+peers=$peers,$host:7074
+start_stuck 4
+expect 0 cluster replace "$host:7073" "$host:7074" --server "$url_1"
+check "the copy begins" wait_for has_first_mib 4
+for url in "$url_1" "$url_4"; do
+	check "$url shows the progress" wait_for shows_copy 4 "$url" 'it has copied [0-9]* of'
+done
+check "a follower shows the copy" wait_for shows_copy 4 "$url_2"
+check "the progress" ask_retrying 200 "$url_1/cluster?progress"
+has body '"copying":{"bytes":' '"copying":null'
+check "a plain request" ask_retrying 200 "$url_1/cluster"
+check "gets no progress" [ "$(count copying body)" -eq 0 ]
+
+stop KILL 4
+check "a later write" ask_retrying 204 -X PUT -d second "$url_1/keys/small"
+start_node 4
+check "node 4 takes over" wait_for is_healthy
+check "it has kept its first MiB" [ "$(copied 4 kept_bytes)" -ge 1048576 ]
+check "and has got no stale values" [ "$(copied 4 bytes)" -lt 1000000 ]
+check "its copy is whole" wait_for has_file 4 large large
+
+# A voter copies the store, while the leader compacts.
+stop KILL 4
+purge
+start_stuck 4
+check "the voter's copy begins" wait_for has_first_mib 4
+check "it is no follower meanwhile" wait_for shows_copy 4 "$url_1"
+check "a draft" ask_retrying 201 -T large "$url_1/keys/draft"
+check "it is deleted" ask_retrying 204 -X DELETE "$url_1/keys/draft"
+expect 0 compact --server "$url_1"
+rm stuck
+check "the voter is back" wait_for has_value 4 small later
+check "after one copy" [ "$(count event=store_copied log4)" -eq 1 ]
+expect 0 cluster remove "$host:7074" --server "$url_1"
+stop KILL 4
+
+# A request to add a node waits behind a write, for longer than any of its timeouts.
+rm -r store3
+start_stuck 3
+signal STOP 2
+command curl -s -X PUT -d unhurried "$url_1/keys/small" &
+check "the write waits for node 2" wait_for grep -rq unhurried store1/logs
+(sleep 4 && signal CONT 2) &
+expect 0 cluster add "$host:7073" --server "$url_1"
+
+# The copy of that node is outdated when it ends.
+check "the new node's copy begins" wait_for has_first_mib 3
+purge
+rm stuck
+has_voted() {
+	[ "$(count "event=member_votes address=$host:7073" log1)" -eq 2 ]
+}
+check "the new node votes" wait_for has_voted
+check "after its second copy" [ "$(count event=store_copied log3)" -eq 2 ]
+finish
