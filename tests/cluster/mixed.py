@@ -4,7 +4,7 @@ so an old leader means 503 `leader-too-old`. An old follower replicates them as 
 import json
 import subprocess
 
-from machines import HTTP_PORT, PEER_PORT, wait_until
+from machines import wait_until
 from network import command_in
 
 PATIENCE_SECONDS = 120
@@ -42,11 +42,10 @@ def read_all(machines):
     return found.pop()
 
 
-def transfer_leadership(machine, program, network):
+def transfer_leadership(machine, program):
     """Whether `cluster lead` has made MACHINE the leader. An old leader may not know it."""
-    address = f"{network.addresses[machine.number]}:{PEER_PORT}"
-    command = command_in(machine.namespace, program, "cluster", "lead", address,
-                         "--server", f"http://127.0.0.1:{HTTP_PORT}")
+    command = command_in(machine.namespace, program, "cluster", "lead", machine.peer_address,
+                         "--server", machine.url)
     done = subprocess.run(command, pass_fds=[machine.namespace], stdout=subprocess.DEVNULL,
                           check=False)
     return done.returncode == 0 and wait_until(machine.leads, PATIENCE_SECONDS)
@@ -82,7 +81,7 @@ def check_new_leader(machines, new):
             raise Failure(f"after updates, the machines have {counter} and {patched}")
 
 
-def check_updates(machines, program, network, let_lead):
+def check_updates(machines, program, let_lead):
     """Some of MACHINES run PROGRAM, and the others an older one, of which one leads afterwards.
     LET_LEAD makes a machine the leader by other means than `cluster lead`."""
     new = [one for one in machines if one.program == program]
@@ -92,10 +91,10 @@ def check_updates(machines, program, network, let_lead):
     leader = next((one for one in old if one.leads()), old[0])
     let_lead(leader)
     check_old_leader(machines, new)
-    is_transferred = transfer_leadership(new[0], program, network)
+    is_transferred = transfer_leadership(new[0], program)
     let_lead(new[0])
     check_new_leader(machines, new)
     print("updates get 503 under an old leader, and work after",
           "`cluster lead`" if is_transferred else "an election", flush=True)
-    transfer_leadership(leader, program, network)
+    transfer_leadership(leader, program)
     let_lead(leader)
