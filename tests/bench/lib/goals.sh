@@ -67,7 +67,11 @@ print_goals() {
 	goal 'PUT 100 B: requests a second / webdis' least 1.2 'PUT 100 B' rate webdis
 	cost_goal 'YCSB A, zipfian' Redis 1.5
 	goal 'one counter: increments a second / PUTs' least 0.7 'one counter' rate PUTs
-	[[ ${shown[*]} != *before ]] || cost_goal 'PUT 100 B' before 1.05
+	if [[ ${shown[*]} = *before ]]; then
+		cost_goal 'PUT 100 B' before 1.05
+		cost_goal 'three nodes, PUT 100 B' before 1.05
+		cost_goal 'three nodes, GET 100 B' before 1.05
+	fi
 	goal 'p99 of a key in memory beside 16 cold readers, ms' most 1 'cold GET' 'warm p99'
 	goal 'cold GETs a second by 16 readers, on a disk of 1 ms' least 8,000 'cold GET' rate
 	goal 'bytes of memory per key, beside its name' most 48 'keys without TTL' memory

@@ -6,7 +6,8 @@
 
 # Which command shows that a package is there.
 declare -A command_of=([nginx]=nginx [redis-server]=redis-server [webdis]=webdis
-	[etcd-server]=etcd [valgrind]=valgrind [openssl]=openssl [e2fsprogs]=mkfs.ext4)
+	[etcd-server]=etcd [valgrind]=valgrind [openssl]=openssl [e2fsprogs]=mkfs.ext4 [iproute2]=ip
+	[nftables]=nft)
 policy=/usr/sbin/policy-rc.d
 made_policy=no
 as_root=()

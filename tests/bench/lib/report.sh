@@ -33,6 +33,7 @@ print_losses() {
 		print_loss "$peer" rate fewer 'Fewer requests a second'
 		print_loss "$peer" p99 more 'A higher p99'
 		print_loss "$peer" 'PUT p99.9' more 'A higher p99.9 of PUTs at a fixed rate'
+		print_loss "$peer" 'round trips' more 'More round trips'
 		print_loss "$peer" memory more 'More memory per key'
 		print_loss "$peer" start more 'A slower start'
 		print_loss "$peer" space more 'More disk space'

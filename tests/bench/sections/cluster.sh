@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
 # shellcheck shell=bash
 # shellcheck disable=SC2034,SC2154 # the parts set variables for each other
-# Several servers: a cluster of three nodes, its failover, and a read that one shard proxies.
+# Several servers: a cluster of three nodes, and a read that one shard proxies.
 
 packages_of[cluster]='etcd-server'
 declare -A peer_address_of=() peers_of=()
@@ -40,7 +40,8 @@ find_our_leader() {
 	find_leader "$1" /cluster '"leader":"([^"]+)","self":"\1"'
 }
 
-# A node serves only when it has a quorum, so none is awaited before all have begun.
+# start_cluster NAME [FUNCTION]: FUNCTION stands in for begin_node. A node serves only when it has a
+# quorum, so none is awaited before all have begun.
 start_cluster() {
 	local n
 	for n in 1 2 3; do
@@ -49,7 +50,7 @@ start_cluster() {
 		peers_of[$1]+=${peers_of[$1]:+,}127.0.0.1:$port
 	done
 	for n in 1 2 3; do
-		begin_node "$1" "$n"
+		"${2:-begin_node}" "$1" "$n"
 	done
 	for n in 1 2 3; do
 		await_node "$1$n"
@@ -72,20 +73,6 @@ start_etcd_cluster() {
 		wait_until "etcd$n" answers -f "${url_of[etcd$n]}/health"
 	done
 	find_leader etcd /v3/maintenance/status '"member_id":"([0-9]+)".*"leader":"\1"' -d '{}'
-}
-
-# take_failover_turn CASE NAME: from the death of the leader until a follower takes a write.
-take_failover_turn() {
-	local name=$2 leader follower begin
-	find_our_leader "$name"
-	follower=$name$((leader % 3 + 1))
-	begin=${EPOCHREALTIME/./}
-	kill -9 "${pid_of[$name$leader]}"
-	wait "${pid_of[$name$leader]}" 2>/dev/null || :
-	wait_until "$follower" answers -f -X PUT -d value "${url_of[$follower]}/keys/failover"
-	sample "$1" "$name" wait "(${EPOCHREALTIME/./} - $begin) / 1000"
-	begin_node "$name" "$leader"
-	await_node "$name$leader"
 }
 
 # start_direct OPTION...: for each of ours, a single server that has the keys itself. Sets $direct
@@ -120,7 +107,6 @@ measure_cluster() {
 	warm_up "${direct[*]} $servers" "keys=$((keys / 10))"
 	compare 'three nodes, GET 100 B' "${direct[*]} $servers" "keys=$((keys / 10))"
 	compare 'three nodes, PUT 100 B' "$servers" "keys=$((keys / 10))" writes=100
-	rounds=$((rounds < 3 ? rounds : 3)) in_rounds take_failover_turn failover "${ours[*]}"
 	stop_servers
 }
 
@@ -160,8 +146,6 @@ print_cluster() {
 		connections ask the leader, or a shard that does not own the key. Reads are
 		linearizable. Aryavarth has 100,000 keys, with compaction off, and etcd has 5,000.
 		The server \`direct\` is one node that has the keys itself.
-		Failover: after a \`kill -9\` of our leader, a follower acknowledges the next write
-		in $(figure failover aryavarth wait) ms.
 	END
 	print_costs cluster "${direct[@]}" etcd
 }
