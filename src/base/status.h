@@ -14,7 +14,8 @@
 #include "base/attr.h"
 
 /* One row per status: name, short text. Add a row only at the end: the nodes of a cluster send each
- * other the numeric codes of a write's result (cluster/write_codec.h). No code is ever stored. */
+ * other the numeric codes of a write's result (cluster/transport/write_codec.h). No code is ever
+ * stored. */
 #define ARY_STATUS_TABLE(row) \
 	row(OK, "ok") \
 	row(NOT_FOUND, "not found") \

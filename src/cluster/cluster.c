@@ -16,6 +16,10 @@
  * a connection that takes no data for 3 seconds. */
 enum { ROOM_TIMEOUT_MS = 2000 };
 
+/* The leader's pings no longer count once its data channel has been silent for this long, or for an
+ * election timeout if that is longer. TCP has then retransmitted three times. */
+enum { DATA_TIMEOUT_MS = 2000 };
+
 /* ---- Helpers for all threads ---- */
 
 static uint64_t id_at_locked(const struct ary_cluster *cluster, size_t peer)
@@ -193,21 +197,49 @@ static bool check_records(struct ary_inbound_message *inbound)
 	return is_good && seq == message->seq + message->count && batch <= seq;
 }
 
-/* Backpressure: waits until the inbox has room for the BYTES of entries that INBOUND announces. The
- * leader's heartbeats wait behind them, so a placeholder keeps this node from starting an election.
- * False: the commit thread is stalled. */
-static bool wait_for_room(struct ary_cluster *cluster, const struct ary_inbound_message *inbound,
-			  size_t bytes)
+static uint64_t data_timeout_ms(const struct ary_cluster *cluster)
 {
-	if (bytes == 0 || ary_inbox_has_room(&cluster->inbox, bytes))
-		return true;
-	struct ary_inbound_message *heartbeat = ARY_NEW(struct ary_inbound_message);
-	heartbeat->from = inbound->from;
-	heartbeat->message = inbound->message;
-	heartbeat->message.count = 0;
-	heartbeat->is_placeholder = true;
-	ary_cluster_enqueue(cluster, heartbeat);
-	return ary_inbox_wait_for_room(&cluster->inbox, bytes, ROOM_TIMEOUT_MS);
+	return ary_max_u64(DATA_TIMEOUT_MS, atomic_load(&cluster->election_ms));
+}
+
+/* Notes a ping of TERM from peer FROM, and returns whether it counts. A working data channel always
+ * has entries or heartbeats. A leader without one cannot replicate, and must lose its office. */
+static bool accept_ping(struct ary_cluster *cluster, size_t from, uint64_t term)
+{
+	struct ary_control *control = &cluster->controls[from];
+	uint64_t bytes = ary_peers_received_bytes(cluster->peers, from);
+
+	ary_mutex_lock(&cluster->lock);
+	control->ping_ms = ary_cluster_now_ms(cluster);
+	if (bytes != control->data_bytes && bytes > 0)
+		control->data_ms = control->ping_ms;
+	control->data_bytes = bytes;
+	/* A ping that has overtaken the leader's timelines could commit diverged entries. */
+	bool counts = control->ping_ms < control->data_ms + data_timeout_ms(cluster) &&
+		      cluster->divergence.received[from].term == term;
+	ary_mutex_unlock(&cluster->lock);
+	return counts;
+}
+
+static bool sends_pings(struct ary_cluster *cluster, size_t peer)
+{
+	ary_mutex_lock(&cluster->lock);
+	uint64_t ping_ms = cluster->controls[peer].ping_ms;
+	ary_mutex_unlock(&cluster->lock);
+	return ping_ms != 0 && ary_cluster_now_ms(cluster) < ping_ms + data_timeout_ms(cluster);
+}
+
+/* Whether the BYTES of entries of INBOUND are to be read, and INBOUND handled. Waits for room in
+ * the inbox (backpressure). Skipped entries leave a gap, which makes the leader send them again. */
+static bool admit(struct ary_cluster *cluster, const struct ary_inbound_message *inbound,
+		  size_t bytes)
+{
+	const struct ary_raft_message *message = &inbound->message;
+
+	if (bytes > 0)
+		return ary_inbox_wait_for_room(&cluster->inbox, bytes, ROOM_TIMEOUT_MS);
+	return message->kind != ARY_RAFT_APPEND_ENTRIES || !message->is_ping ||
+	       accept_ping(cluster, inbound->from, message->term);
 }
 
 /* Replication is never refused. Without a claim, the entries take the commit thread's room. */
@@ -231,10 +263,12 @@ static bool handle_raft_message(struct ary_cluster *cluster, size_t from,
 
 	inbound->from = from;
 	inbound->message.peer_id = ary_cluster_id_at(cluster, from);
-	/* Skipped entries leave a gap, which makes the leader send them again. */
-	bool is_skipped = is_good && !wait_for_room(cluster, inbound, ary_frame_body_size(body));
+	bool is_skipped = is_good && !admit(cluster, inbound, ary_frame_body_size(body));
 	if (is_good && !is_skipped && read_entries(body, &inbound->lines) &&
 	    check_records(inbound)) {
+		/* A time that pings have overtaken would look like a clock that was set back. */
+		if (body->channel == ARY_CHANNEL_DATA && sends_pings(cluster, from))
+			inbound->message.time_ms = 0;
 		ary_cluster_enqueue(cluster, inbound);
 		return true;
 	}
@@ -270,6 +304,7 @@ static bool handle_whole_frame(struct ary_cluster *cluster, size_t from, enum ar
 		ary_forwards_peer_lost(&cluster->forwards, from);
 		return true;
 	case ARY_FRAME_HELLO:
+	case ARY_FRAME_CONTROL_HELLO:
 	case ARY_FRAME_RAFT:
 	case ARY_FRAME_WRITE:
 	case ARY_FRAME_COPY:
@@ -287,6 +322,27 @@ static bool handle_whole_frame(struct ary_cluster *cluster, size_t from, enum ar
 	return true;
 }
 
+/* The data channel's HELLO says who a peer is. This one only ties the control channel to it. */
+static bool handle_control_hello(struct ary_cluster *cluster, size_t from, struct ary_bytes body)
+{
+	struct ary_wire wire = {.rest = body};
+
+	ary_mutex_lock(&cluster->lock);
+	cluster->controls[from].id = ary_wire_number(&wire);
+	ary_mutex_unlock(&cluster->lock);
+	return !wire.is_bad;
+}
+
+/* Whether CHANNEL comes from the node of this cluster that is now at the address of peer FROM. */
+static bool is_identified(struct ary_cluster *cluster, size_t from, enum ary_channel channel)
+{
+	ary_mutex_lock(&cluster->lock);
+	uint64_t id = id_at_locked(cluster, from);
+	bool is_same = channel == ARY_CHANNEL_DATA || cluster->controls[from].id == id;
+	ary_mutex_unlock(&cluster->lock);
+	return id != 0 && is_same;
+}
+
 static bool handle_frame(void *context, size_t from, enum ary_frame_kind kind,
 			 struct ary_frame_body *body)
 {
@@ -294,10 +350,12 @@ static bool handle_frame(void *context, size_t from, enum ary_frame_kind kind,
 	struct ary_buf whole = {0};
 
 	if (kind == ARY_FRAME_HELLO)
-		return ary_cluster_handle_hello(cluster, from, body->start);
+		return body->channel == ARY_CHANNEL_DATA
+			       ? ary_cluster_handle_hello(cluster, from, body->start)
+			       : handle_control_hello(cluster, from, body->start);
 	if (kind == ARY_FRAME_COPY_PROGRESS)
 		return ary_cluster_handle_copy_progress(cluster, from, body->start);
-	if (ary_cluster_id_at(cluster, from) == 0)
+	if (!is_identified(cluster, from, body->channel))
 		return true;
 	if (kind == ARY_FRAME_RAFT)
 		return handle_raft_message(cluster, from, body);
@@ -326,6 +384,7 @@ static void forget_peer(void *context, size_t peer)
 
 	ary_mutex_lock(&cluster->lock);
 	cluster->hellos[peer] = (struct ary_hello){.is_known = false};
+	cluster->controls[peer] = (struct ary_control){.id = 0};
 	cluster->divergence.received[peer].term = 0;
 	ary_mutex_unlock(&cluster->lock);
 	ary_clock_skew_forget(cluster, peer);
@@ -377,6 +436,7 @@ enum ary_status ary_cluster_start(const struct ary_cluster_options *options,
 	cluster->copied_from = SIZE_MAX;
 
 	cluster->options = *options;
+	atomic_init(&cluster->election_ms, options->election_ms);
 	cluster->options.peers.handler = (struct ary_peers_handler){
 		.context = cluster,
 		.put_hello = ary_cluster_put_hello,
@@ -400,7 +460,8 @@ enum ary_status ary_cluster_start(const struct ary_cluster_options *options,
 		status = ary_random(options->env, &session, sizeof(session), err);
 	/* The numbers of ReadIndex rounds and forwarded writes start at a random value. So a reply
 	 * that was meant for an earlier process at this address matches none of our requests. */
-	cluster->read_index.number = session;
+	cluster->read_index.number = session / 2; /* it must never wrap around */
+	cluster->read_index.closed = cluster->read_index.number;
 	cluster->forwards.id = session;
 	cluster->forwards.start_id = session;
 	if (status == ARY_OK)

@@ -16,16 +16,18 @@
 #include "cluster/read_index.h"
 #include "cluster/repair/kept_file.h"
 #include "cluster/transport/inbox.h"
+#include "cluster/transport/pipeline.h"
 #include "env/thread.h"
 #include "store/datadir/node_file.h"
 #include "store/raftlog/read.h"
 
 /* The versions of the protocol between nodes. Each includes the earlier ones. */
 enum ary_protocol {
-	ARY_PROTOCOL_JUMP = 1,	/* knows the Jump entry */
-	ARY_PROTOCOL_QUOTA = 2, /* decides the `quota` of a forwarded write */
-	ARY_PROTOCOL_FENCE = 3, /* takes a forwarded update in a batch with a Check */
-	ARY_PROTOCOL_LATEST = ARY_PROTOCOL_FENCE,
+	ARY_PROTOCOL_JUMP = 1,	  /* knows the Jump entry */
+	ARY_PROTOCOL_QUOTA = 2,	  /* decides the `quota` of a forwarded write */
+	ARY_PROTOCOL_FENCE = 3,	  /* takes a forwarded update in a batch with a Check */
+	ARY_PROTOCOL_CONTROL = 4, /* accepts a control channel, and pings */
+	ARY_PROTOCOL_LATEST = ARY_PROTOCOL_CONTROL,
 };
 
 /* What a peer has said about itself in its HELLO frame. */
@@ -88,34 +90,20 @@ struct ary_progress {
 	uint64_t goal_ms;
 };
 
-/* The most AppendEntries sends that may be in flight to one follower. A follower that falls behind
- * gets larger messages, not more. */
-enum { ARY_INFLIGHT_MAX = 32 };
+/* The last ping that the leader has sent to a follower. */
+struct ary_ping {
+	uint64_t sent_ms;
+	uint64_t time_ms; /* the store's time in it */
+};
 
-/* The leader's pipeline of AppendEntries to one follower. */
-struct ary_pipeline {
-	struct ary_raft_message
-		/* The latest non-empty AppendEntries that libraft wanted to send. The pipeline
-		 * sends the entries up to the last one of this message. */
-		wanted;
-	/* The connection to the follower on which the entries were sent, as ary_peers_connection
-	 * numbers it. 0: the pipeline is idle. */
-	uint64_t connection;
-	uint64_t begun_ms;
-	uint64_t first;	    /* the seq before the first entry that was sent */
-	uint64_t last;	    /* the seq of the last entry that was sent */
-	uint64_t last_term; /* the term of entry `last` */
-	bool is_rejected;   /* the follower has rejected an AppendEntries */
-	/* The sends that the follower has not acknowledged yet, oldest first: */
-	struct {
-		uint64_t last; /* seq of the last entry in this send */
-		uint64_t bytes;
-		uint64_t memory_bytes; /* `bytes`, without those that are streamed from the log */
-	} inflight[ARY_INFLIGHT_MAX];
-	size_t count;
-	/* The sums over `inflight`: */
-	uint64_t bytes;
-	uint64_t memory_bytes;
+/* What has come on a peer's control channel. */
+struct ary_control {
+	uint64_t id;	  /* the node id in its HELLO frame */
+	uint64_t ping_ms; /* when the last ping came */
+	/* The bytes of the peer's data channel at that time, and when a ping first saw that
+	 * number: */
+	uint64_t data_bytes;
+	uint64_t data_ms;
 };
 
 /* A follower's last AppendEntries result, as the leader remembers it. */
@@ -141,6 +129,7 @@ struct ary_cluster {
 	struct ary_mutex lock; /* guards what follows */
 	struct ary_cond changed;
 	struct ary_hello hellos[ARY_PEERS_MAX];
+	struct ary_control controls[ARY_PEERS_MAX];
 	struct ary_node node;
 	struct ary_members members; /* the initial members, if this node bootstraps the cluster */
 	struct ary_view view;
@@ -162,6 +151,8 @@ struct ary_cluster {
 	struct ary_surviving_tail surviving_tail;
 	size_t copied_from;
 
+	/* The election timeout in effect: that of the options, or more (peer_health.h). */
+	_Atomic uint64_t election_ms;
 	/* The durable current term, with which this node confirms ReadIndex rounds. It is set
 	 * before any message of that term is sent. */
 	_Atomic uint64_t stored_term;
@@ -170,7 +161,7 @@ struct ary_cluster {
 	/* Raised before the log is truncated or closed; see struct ary_shared_frames. */
 	_Atomic uint64_t log_generation;
 	_Atomic(struct ary_store *) store; /* NULL: not open */
-	/* since when a write has been waiting for a quorum; 0: none is waiting */
+	/* since when a write has been waiting for a quorum without progress; 0: none is waiting */
 	_Atomic uint64_t uncommitted_ms;
 	/* When a leadership transfer first failed to find a voter to take over. 0: the last attempt
 	 * has found one, or there was no attempt. */
@@ -196,6 +187,8 @@ struct ary_cluster {
 	struct ary_pipeline pipelines[ARY_PEERS_MAX];	  /* indexed by peer */
 	struct ary_follower_reply replies[ARY_PEERS_MAX]; /* indexed by peer */
 	struct ary_lag_goal goals[ARY_PEERS_MAX];	  /* indexed by peer */
+	struct ary_ping pings[ARY_PEERS_MAX];		  /* indexed by peer */
+	uint64_t announce_ms; /* when to send the commit index to the followers; 0: never */
 	/* the group commit being replicated; its `last` is 0 if there is none */
 	struct ary_replicator_group group;
 	uint64_t group_first;
@@ -208,6 +201,11 @@ struct ary_cluster {
 	uint64_t trim_seq;
 	struct ary_buf frame; /* buffer for the next frame to send */
 };
+
+static inline uint64_t ary_cluster_now_ms(const struct ary_cluster *cluster)
+{
+	return ary_monotonic_ms(cluster->options.env);
+}
 
 /* Returns the node id that PEER has stated in its HELLO frame. Returns 0 if PEER has sent none, or
  * does not belong to this cluster. The id may differ from that of the member with PEER's address,
@@ -293,6 +291,10 @@ void ary_cluster_enqueue(struct ary_cluster *cluster, struct ary_inbound_message
 /* Sends the Raft MESSAGE; this is `send` of struct ary_raft_driver. Threads: the commit thread. */
 void ary_cluster_send(void *context, const struct ary_raft_message *message);
 
+/* Sends the open group to each follower that was sent all earlier entries. libraft would wait for
+ * the next heartbeat if that follower has once answered late. Threads: the commit thread. */
+void ary_cluster_send_group(struct ary_cluster *cluster);
+
 /* On the leader, these send the commit index at once: to the follower PEER, or to all followers.
  * Otherwise a follower would learn it only from the next AppendEntries, which may never come.
  * Threads: the commit thread. */
@@ -327,6 +329,12 @@ void ary_cluster_publish(struct ary_cluster *cluster);
  * whose clock is right. Threads: the commit thread. */
 ARY_MUST_CHECK enum ary_status ary_cluster_yield_leadership(struct ary_cluster *cluster,
 							    struct ary_error *err);
+
+/* If this node's clock is wrong and a voter with a correct clock is available, avoids being the
+ * leader. Transfers leadership to that voter, and lets other nodes stand for election first.
+ * Threads: the commit thread. */
+ARY_MUST_CHECK enum ary_status ary_cluster_yield_if_clock_wrong(struct ary_cluster *cluster,
+								struct ary_error *err);
 
 /* Snapshot install: replaces this node's store by a copy from peer FROM. After a failure the node
  * may have no store, and must copy again. If WANTS_LEADER is set and this node is already a member,

@@ -9,18 +9,17 @@
 #include "base/memory/memory.h"
 #include "base/number.h"
 #include "cluster/cluster_private.h"
-#include "cluster/write_codec.h"
+#include "cluster/transport/write_codec.h"
 #include "store/core/upload.h"
 
 enum {
 	/* A write waits for a leader for at most this many election timeouts. An election takes at
 	 * most two of them, unless many candidates compete. */
 	TIMEOUT_ELECTIONS = 4,
-	/* A leader that does not answer a write in this time counts as lost, even if it is still
+	/* A leader that shows no progress for this long counts as lost, even if it is still
 	 * connected. */
 	REPLY_TIMEOUT_MS = 10000,
-	/* Backpressure: with this many bytes unanswered, further writes wait on this node. So they
-	 * do not delay Raft's messages on the same connection. */
+	/* Backpressure: with this many bytes unanswered, further writes wait on this node. */
 	SENT_BYTES_MAX = 4 << 20,
 };
 
@@ -38,7 +37,8 @@ struct ary_forward {
 	uint64_t id;
 	size_t to; /* the peer to which it was sent */
 	uint64_t bytes;
-	uint64_t deadline_ms; /* when the leader's reply is overdue */
+	uint64_t sent_ms;
+	uint64_t deadline_ms; /* for the reply, if `to` no longer leads; otherwise UINT64_MAX */
 };
 
 void ary_forwards_init(struct ary_forwards *forwards, struct ary_cluster *cluster)
@@ -125,7 +125,7 @@ static bool is_only_a_read(const struct ary_write *write)
 
 static uint64_t leader_timeout_ms(const struct ary_forwards *forwards)
 {
-	return TIMEOUT_ELECTIONS * forwards->cluster->options.election_ms;
+	return TIMEOUT_ELECTIONS * atomic_load(&forwards->cluster->election_ms);
 }
 
 static void fail_unavailable(struct ary_forward *forward)
@@ -260,7 +260,8 @@ static bool send_first_locked(struct ary_forwards *forwards, size_t peer, uint64
 			forwards->probe_id = forward->id;
 			forwards->probe_term = term;
 		}
-		forward->deadline_ms = now_ms(forwards) + REPLY_TIMEOUT_MS;
+		forward->sent_ms = now_ms(forwards);
+		forward->deadline_ms = UINT64_MAX;
 		forwards->sent_bytes += forward->bytes;
 		forwards->sent_writes += ary_write_codec_count(forward->write);
 		TAILQ_REMOVE(&forwards->waiting, forward, link);
@@ -415,7 +416,9 @@ static void fail_sent(struct ary_forwards *forwards, size_t peer, uint64_t now_m
 	ary_mutex_lock(&forwards->lock);
 	for (forward = TAILQ_FIRST(&forwards->sent); forward != NULL; forward = next) {
 		next = TAILQ_NEXT(forward, link);
-		if (forward->to != peer && forward->deadline_ms > now_ms)
+		uint64_t due_ms = ary_max_u64(forward->sent_ms, forwards->heard_ms) +
+				  REPLY_TIMEOUT_MS;
+		if (forward->to != peer && now_ms < ary_min_u64(due_ms, forward->deadline_ms))
 			continue;
 		take_sent_locked(forwards, forward);
 		TAILQ_INSERT_TAIL(&lost, forward, link);
@@ -427,13 +430,21 @@ static void fail_sent(struct ary_forwards *forwards, size_t peer, uint64_t now_m
 	}
 }
 
+void ary_forwards_note_progress(struct ary_forwards *forwards)
+{
+	ary_mutex_lock(&forwards->lock);
+	if (!TAILQ_EMPTY(&forwards->sent))
+		forwards->heard_ms = now_ms(forwards);
+	ary_mutex_unlock(&forwards->lock);
+}
+
 void ary_forwards_peer_lost(struct ary_forwards *forwards, size_t peer)
 {
 	fail_sent(forwards, peer, 0);
 }
 
-/* Fails the waiting writes that have timed out. Their timeout restarts whenever the leader answers
- * another write. */
+/* Fails the waiting writes that have timed out. Their timeout restarts whenever the leader makes
+ * progress with another write. */
 static void expire_waiting(struct ary_forwards *forwards, uint64_t now_ms)
 {
 	uint64_t timeout_ms = leader_timeout_ms(forwards);
@@ -461,7 +472,7 @@ static void expire_waiting(struct ary_forwards *forwards, uint64_t now_ms)
 
 void ary_forwards_leader_changed(struct ary_forwards *forwards)
 {
-	uint64_t soon_ms = now_ms(forwards) + forwards->cluster->options.election_ms;
+	uint64_t soon_ms = now_ms(forwards) + atomic_load(&forwards->cluster->election_ms);
 	struct ary_view view;
 
 	ary_cluster_view(forwards->cluster, &view);
@@ -471,7 +482,9 @@ void ary_forwards_leader_changed(struct ary_forwards *forwards)
 	ary_mutex_lock(&forwards->lock);
 	for (struct ary_forward *forward = TAILQ_FIRST(&forwards->sent); forward != NULL;
 	     forward = TAILQ_NEXT(forward, link)) {
-		if (forward->to != leader)
+		if (forward->to == leader && forward->term == view.term)
+			forward->deadline_ms = UINT64_MAX; /* it was only silent for a moment */
+		else if (forward->to != leader)
 			forward->deadline_ms = ary_min_u64(forward->deadline_ms, soon_ms);
 	}
 	ary_mutex_unlock(&forwards->lock);

@@ -12,9 +12,9 @@
  *
  * Flow control: a leader with a memory cap advertises a window in each result, and a follower sends
  * no further write while that much is unanswered. The leader cannot just stop reading, because the
- * acknowledgements that would free its memory come on the same connection. A transaction or update
- * may take far more than a window. It fails with BUSY if the leader has no memory for it, as it
- * would for the leader's own clients.
+ * acknowledgements that would free its memory may come on the same connection. A transaction or
+ * update may take far more than a window. It fails with BUSY if the leader has no memory for it, as
+ * it would for the leader's own clients.
  *
  * Threads: any. Memory: the writes in progress, and the uploads that peers have forwarded. */
 #ifndef ARY_CLUSTER_FORWARD_H
@@ -25,7 +25,7 @@
 #include <sys/queue.h>
 
 #include "base/bytes.h"
-#include "cluster/transport/frame_body.h"
+#include "cluster/transport/peers.h"
 #include "env/thread.h"
 #include "store/store.h"
 
@@ -40,6 +40,8 @@ SLIST_HEAD(ary_forwarded_upload_list, ary_forwarded_upload);
 
 struct ary_forwards {
 	struct ary_cluster *cluster;
+	/* On the leader: how many writes of each peer it is receiving or has not answered yet. */
+	_Atomic size_t held[ARY_PEERS_MAX];
 	struct ary_mutex lock; /* guards the fields below */
 	/* writes that wait for a leader, or until fewer bytes are in flight */
 	struct ary_forward_list waiting;
@@ -49,7 +51,7 @@ struct ary_forwards {
 	uint64_t window_bytes; /* as the leader has last advertised it; UINT64_MAX: none */
 	uint64_t id;	       /* the id of the last write that was sent */
 	uint64_t start_id;     /* the initial value of `id`, before any write was sent */
-	uint64_t heard_ms;     /* when the leader last answered */
+	uint64_t heard_ms;     /* when the leader last answered, or showed progress */
 	/* A new leader gets only one forwarded write, as a probe, until it has accepted one. This
 	 * is the id of that write; 0: none. */
 	uint64_t probe_id;
@@ -72,6 +74,9 @@ void ary_forwards_propose(struct ary_forwards *forwards, struct ary_write *write
 
 /* Call this when the leader or the term has changed. Dispatches the waiting writes. */
 void ary_forwards_leader_changed(struct ary_forwards *forwards);
+
+/* Call this while the leader is at work for this node. Restarts the timeouts of the writes. */
+void ary_forwards_note_progress(struct ary_forwards *forwards);
 
 /* A connection with PEER has lost frames. Fails the writes that PEER has not answered. */
 void ary_forwards_peer_lost(struct ary_forwards *forwards, size_t peer);

@@ -8,7 +8,7 @@
 #include "base/memory/pressure.h"
 #include "base/number.h"
 #include "cluster/cluster_private.h"
-#include "cluster/write_codec.h"
+#include "cluster/transport/write_codec.h"
 #include "store/core/upload.h"
 
 /* How long a forwarded upload may be idle before it is closed. This is long, because the uploading
@@ -16,7 +16,7 @@
 enum { UPLOAD_IDLE_MS = 600000 };
 
 /* A peer that stops in the middle of a write for this long loses its connection, so that the
- * write's memory is free for others. */
+ * write fails, and its memory is free for others. */
 enum { RECEIVE_TIMEOUT_MS = 3000 };
 
 /* An upload of a large value, which a peer forwards part by part. */
@@ -208,6 +208,7 @@ static void free_forwarded(struct forwarded_write *forwarded)
 	ary_write_codec_release(&forwarded->decoded);
 	ary_buf_release(&forwarded->body);
 	ary_charge_lower(&forwarded->charge, 0);
+	atomic_fetch_sub(&forwarded->forwards->held[forwarded->from], 1);
 	free(forwarded);
 }
 
@@ -279,7 +280,7 @@ static void submit(struct forwarded_write *forwarded, struct ary_store *store)
 /* Reads BODY into FORWARDED, and decodes it. False: that failed. */
 static bool receive(struct forwarded_write *forwarded, struct ary_frame_body *body)
 {
-	bool has_timeout = forwarded->charge.bytes > 0 && body->unread_bytes > 0;
+	bool has_timeout = body->unread_bytes > 0;
 
 	if (has_timeout)
 		ary_link_set_timeout(body->link, RECEIVE_TIMEOUT_MS);
@@ -299,6 +300,7 @@ bool ary_forwards_handle_write(struct ary_forwards *forwards, size_t peer,
 
 	forwarded->forwards = forwards;
 	forwarded->from = peer;
+	atomic_fetch_add(&forwards->held[peer], 1);
 	forwarded->id = ary_wire_number(&wire);
 	body->start = wire.rest;
 	bool has_head = ary_write_codec_read_head(&wire, &forwarded->head);

@@ -13,6 +13,13 @@ enum {
 	/* A peer is logged as lost only after it was unreachable for this long, because healthy
 	 * peers also reconnect. */
 	ABSENCE_MS_MIN = 1000,
+	/* The election timeout in round trips, the most that a link can raise it to, and how much
+	 * it may fall with each check. */
+	ELECTION_RTTS = 10,
+	ELECTION_MS_MAX = 5000,
+	ELECTION_FALL_MS = 10,
+	/* On an idle connection, delayed acknowledgements alone can look like this round trip. */
+	RTT_MS_MIN = 50,
 	NAMES_BYTES = ARY_MEMBERS_MAX * ARY_MEMBER_ADDRESS_BYTES,
 };
 
@@ -72,6 +79,33 @@ static void check_quorum(struct ary_cluster *cluster, const struct ary_view *vie
 			 "connected\"",
 			 names);
 	health->lacks_quorum = lacks_quorum;
+}
+
+uint64_t ary_peer_health_election_ms(uint64_t configured_ms, uint64_t current_ms, uint64_t rtt_ms)
+{
+	uint64_t link_ms =
+		rtt_ms < RTT_MS_MIN ? 0 : ary_min_u64(ELECTION_RTTS * rtt_ms, ELECTION_MS_MAX);
+
+	return ary_max_u64(ary_max_u64(configured_ms, link_ms),
+			   ary_less_u64(current_ms, ELECTION_FALL_MS));
+}
+
+/* A follower goes only by the link to its leader, so that a distant voter does not delay the
+ * failover between two near ones. */
+static void adapt_election(struct ary_cluster *cluster, const struct ary_view *view)
+{
+	bool follows = view->leader != 0 && !view->is_leader;
+	uint64_t rtt_ms = 0;
+
+	for (size_t peer = 0; peer < ary_peers_count(cluster->peers); peer++) {
+		if (follows ? view->ids[peer] == view->leader : (view->voters >> peer & 1) != 0)
+			rtt_ms = ary_max_u64(rtt_ms, ary_peers_rtt_ms(cluster->peers, peer));
+	}
+	uint64_t election_ms = ary_peer_health_election_ms(cluster->options.election_ms,
+							   atomic_load(&cluster->election_ms),
+							   rtt_ms);
+	atomic_store(&cluster->election_ms, election_ms);
+	ary_raft_set_election_ms(cluster->raft, election_ms);
 }
 
 static void report_removed(void)
@@ -144,4 +178,5 @@ void ary_peer_health_check(struct ary_cluster *cluster, uint64_t now_ms)
 			ary_peers_forget(cluster->peers, peer);
 	}
 	check_quorum(cluster, &view);
+	adapt_election(cluster, &view);
 }

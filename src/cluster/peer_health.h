@@ -3,6 +3,9 @@
  * old for the log, the quorum is lost, or this node was removed. Also forgets the former members
  * that have disconnected, so that their peer indexes can be reused.
  *
+ * The election timeout follows the round-trip time to the voters. Bulk data fills a link's queue
+ * until packets are dropped, pings among them, and TCP needs several round trips to repair that.
+ *
  * Threads: the commit thread. */
 #ifndef ARY_CLUSTER_PEER_HEALTH_H
 #define ARY_CLUSTER_PEER_HEALTH_H
@@ -25,6 +28,11 @@ struct ary_peer_health {
 
 /* Checks the peers, if that is due, and logs what has changed. */
 void ary_peer_health_check(struct ary_cluster *cluster, uint64_t now_ms);
+
+/* Returns the election timeout after a check that has measured RTT_MS. It is at least
+ * CONFIGURED_MS, and falls only slowly from CURRENT_MS: a queue is short just after it has
+ * overflowed. */
+uint64_t ary_peer_health_election_ms(uint64_t configured_ms, uint64_t current_ms, uint64_t rtt_ms);
 
 /* Call this when the store closes. If this node was removed, logs that again, because operators
  * read the last log messages. */

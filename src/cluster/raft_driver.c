@@ -17,24 +17,18 @@
 #include "store/space/room.h"
 
 enum {
-	/* How long the leader waits for a quorum to store a group commit. Each GROUP_BYTES_PER_MS
-	 * bytes of the group add a millisecond. The limit is needed because a follower with a full
-	 * disk answers heartbeats, but stores nothing. */
+	/* How long the leader waits for a quorum while no voter makes progress with a group commit.
+	 * The limit is needed because a follower with a full disk answers heartbeats, but stores
+	 * nothing. */
 	QUORUM_TIMEOUT_MS = 10000,
-	GROUP_BYTES_PER_MS = 100,
-	/* While this leader's clock is wrong, the pause between its attempts to transfer
-	 * leadership. */
-	TRANSFER_RETRY_MS = 10000,
+	/* The next group tells the followers of a commit for free. If none begins in this time, a
+	 * heartbeat tells them. */
+	ANNOUNCE_MS = 2,
 };
 
 static struct ary_store *store_of(const struct ary_cluster *cluster)
 {
 	return atomic_load(&cluster->store);
-}
-
-static uint64_t now_ms(const struct ary_cluster *cluster)
-{
-	return ary_monotonic_ms(cluster->options.env);
 }
 
 /* ---- Storage callbacks for Raft ---- */
@@ -171,6 +165,16 @@ static uint64_t leader_time_ms(const struct ary_raft_message *message)
 	return is_ready_leader ? message->time_ms : 0;
 }
 
+/* Restarts the timeouts of requests for which the leader is at work, according to MESSAGE. The
+ * results of forwarded writes wait behind entries. */
+static void note_progress(struct ary_cluster *cluster, const struct ary_raft_message *message)
+{
+	if (message->sends_entries)
+		ary_read_index_note_progress(&cluster->read_index);
+	if (message->sends_entries || message->holds_writes)
+		ary_forwards_note_progress(&cluster->forwards);
+}
+
 static enum ary_status receive(struct ary_cluster *cluster, struct ary_inbound_message *inbound,
 			       struct ary_error *err)
 {
@@ -214,10 +218,14 @@ static enum ary_status receive(struct ary_cluster *cluster, struct ary_inbound_m
 		message->members = NULL;
 	if (message->kind == ARY_RAFT_APPEND_ENTRIES && message->term >= cluster->vote.term)
 		ary_raft_log_become_follower(store, leader_time_ms(message));
+	if (message->term == cluster->vote.term)
+		note_progress(cluster, message);
 	cluster->inbound = inbound;
 	if (message->kind == ARY_RAFT_APPEND_ENTRIES_RESULT)
 		ary_cluster_note_result(cluster, message);
-	enum ary_status status = ary_raft_receive(cluster->raft, now_ms(cluster), message, err);
+	enum ary_status status =
+		ary_raft_receive(cluster->raft, ary_cluster_now_ms(cluster), message, err);
+	cluster->inbound = NULL;
 	if (status == ARY_OK && message->kind == ARY_RAFT_APPEND_ENTRIES_RESULT)
 		ary_cluster_send_more(cluster, message);
 	return status;
@@ -236,7 +244,7 @@ static enum ary_status receive_all(struct ary_cluster *cluster, bool in_group, u
 	while (status == ARY_OK && (inbound = ary_inbox_take(&cluster->inbox)) != NULL) {
 		bool is_deposed = in_group && inbound->message.kind == ARY_RAFT_APPEND_ENTRIES &&
 				  inbound->message.term > cluster->group_term;
-		if (is_deposed || now_ms(cluster) >= end_ms) {
+		if (is_deposed || ary_cluster_now_ms(cluster) >= end_ms) {
 			ary_inbox_put_back(&cluster->inbox, inbound);
 			*has_more_out = true;
 			return ARY_OK;
@@ -281,7 +289,7 @@ static enum ary_status start_raft(struct ary_cluster *cluster, struct ary_error 
 		.id = cluster->node.id,
 		.election_ms = cluster->options.election_ms,
 		.heartbeat_ms = cluster->options.heartbeat_ms,
-		.now_ms = now_ms(cluster),
+		.now_ms = ary_cluster_now_ms(cluster),
 	};
 	struct ary_replicated_log log;
 
@@ -323,62 +331,6 @@ static void start(void *context, struct ary_store *store)
 		fail(cluster, &err);
 }
 
-/* Returns the peer index of the best next leader: the reachable voter with the highest match index.
- * This node and the peers in the bit mask EXCEPT are not considered. Returns SIZE_MAX if there is
- * no such voter. */
-static size_t find_successor(struct ary_cluster *cluster, uint32_t except)
-{
-	const struct ary_view *view = &cluster->view;
-	uint32_t voters = view->voters & ~except;
-	size_t best = SIZE_MAX;
-
-	for (size_t peer = 0; peer < ary_peers_count(cluster->peers); peer++) {
-		if ((voters >> peer & 1) == 0 || peer == cluster->options.peers.self ||
-		    !ary_cluster_can_participate(cluster, peer))
-			continue;
-		if (best == SIZE_MAX || view->match_seqs[peer] > view->match_seqs[best])
-			best = peer;
-	}
-	return best;
-}
-
-enum ary_status ary_cluster_yield_leadership(struct ary_cluster *cluster, struct ary_error *err)
-{
-	const struct ary_view *view = &cluster->view;
-	size_t best = find_successor(cluster, cluster->clocks.wrong);
-
-	if (best == SIZE_MAX)
-		best = find_successor(cluster, 0);
-	if (best == SIZE_MAX && atomic_load(&cluster->no_successor_ms) == 0)
-		atomic_store(&cluster->no_successor_ms, now_ms(cluster));
-	if (best == SIZE_MAX)
-		return ARY_OK;
-	atomic_store(&cluster->no_successor_ms, 0);
-	return ary_raft_transfer_leadership(cluster->raft, now_ms(cluster), view->ids[best], err);
-}
-
-/* If this node's clock is wrong and a voter with a correct clock is available, avoids being the
- * leader. Transfers leadership to that voter, and lets other nodes stand for election first. */
-static enum ary_status yield_if_clock_wrong(struct ary_cluster *cluster, struct ary_error *err)
-{
-	struct ary_raft *raft = cluster->raft;
-	uint32_t wrong = cluster->clocks.wrong;
-	bool is_wrong = (wrong >> cluster->options.peers.self & 1) != 0;
-	size_t best = is_wrong ? find_successor(cluster, wrong) : SIZE_MAX;
-
-	ary_raft_defer_election(raft, best != SIZE_MAX);
-	if (best == SIZE_MAX || now_ms(cluster) < cluster->clocks.transfer_due_ms ||
-	    !ary_raft_may_write(raft))
-		return ARY_OK;
-	enum ary_status status =
-		ary_raft_transfer_leadership(raft, now_ms(cluster), cluster->view.ids[best], err);
-	/* A transfer in progress blocks writes. Pause before the next attempt, so that writes can
-	 * proceed if this one fails. */
-	if (!ary_raft_may_write(raft))
-		cluster->clocks.transfer_due_ms = now_ms(cluster) + TRANSFER_RETRY_MS;
-	return status;
-}
-
 /* Handles the inbox, then ticks Raft and does the other periodic work.
  * With a slow disk the inbox may never get empty, while clients wait for the commit thread. So this
  * returns after one heartbeat interval at the latest, and sets *HAS_MORE_OUT if messages are left.
@@ -387,31 +339,31 @@ static enum ary_status process_events(struct ary_cluster *cluster, bool *has_mor
 				      struct ary_error *err)
 {
 	struct ary_raft *raft = cluster->raft;
-	uint64_t end_ms = now_ms(cluster) + cluster->options.heartbeat_ms;
+	uint64_t end_ms = ary_cluster_now_ms(cluster) + cluster->options.heartbeat_ms;
 	enum ary_status status = receive_all(cluster, false, end_ms, has_more_out, err);
 
 	if (status != ARY_OK || *has_more_out)
 		return status;
-	status = ary_raft_tick(raft, now_ms(cluster), err);
+	status = ary_raft_tick(raft, ary_cluster_now_ms(cluster), err);
 	uint64_t trim_seq =
 		ary_max_u64(cluster->trim_seq, ary_raft_log_trim_terms(store_of(cluster)));
 	if (status == ARY_OK)
-		status = ary_raft_trim(raft, now_ms(cluster), trim_seq, err);
+		status = ary_raft_trim(raft, ary_cluster_now_ms(cluster), trim_seq, err);
 	cluster->trim_seq = 0;
 	ary_mutex_lock(&cluster->lock);
 	bool is_stepping_down = cluster->is_stepping_down;
 	ary_mutex_unlock(&cluster->lock);
 	if (status == ARY_OK)
-		status = ary_membership_run(&cluster->membership, now_ms(cluster), err);
+		status = ary_membership_run(&cluster->membership, ary_cluster_now_ms(cluster), err);
 	if (status == ARY_OK)
-		status = yield_if_clock_wrong(cluster, err);
+		status = ary_cluster_yield_if_clock_wrong(cluster, err);
 	return status == ARY_OK && is_stepping_down ? ary_cluster_yield_leadership(cluster, err)
 						    : status;
 }
 
-static uint64_t run(void *context)
+/* Does all work that is due. Returns the milliseconds until more is due. */
+static uint64_t run_once(struct ary_cluster *cluster)
 {
-	struct ary_cluster *cluster = context;
 	bool has_more = false;
 	struct ary_error err;
 
@@ -423,7 +375,7 @@ static uint64_t run(void *context)
 	ary_cluster_publish(cluster);
 	if (ary_raft_may_write(cluster->raft))
 		atomic_store(&cluster->uncommitted_ms, 0);
-	uint64_t now = now_ms(cluster);
+	uint64_t now = ary_cluster_now_ms(cluster);
 	ary_read_index_applied(&cluster->read_index, ary_visibility_seq(store_of(cluster)));
 	ary_forwards_tick(&cluster->forwards, now);
 	ary_read_index_tick(&cluster->read_index, now);
@@ -433,6 +385,12 @@ static uint64_t run(void *context)
 	ary_peer_health_check(cluster, now);
 	ary_clock_skew_tick(cluster, now);
 	uint64_t due = ary_min_u64(ary_raft_due_ms(cluster->raft), cluster->clocks.due_ms);
+	if (cluster->announce_ms > now) {
+		due = ary_min_u64(due, cluster->announce_ms);
+	} else if (cluster->announce_ms != 0) {
+		cluster->announce_ms = 0;
+		ary_cluster_broadcast_commit(cluster);
+	}
 	return due > now && !has_more ? due - now : 0;
 }
 
@@ -441,6 +399,34 @@ static bool may_write(void *context)
 	const struct ary_cluster *cluster = context;
 
 	return cluster->raft != NULL && ary_raft_may_write(cluster->raft);
+}
+
+/* Whether this node leads, and has an entry that is not committed yet. */
+static bool is_committing(const struct ary_cluster *cluster)
+{
+	struct ary_raft_view view;
+
+	ary_raft_view(cluster->raft, &view);
+	return view.is_ready_leader && view.committed < view.last &&
+	       !atomic_load(&cluster->is_broken);
+}
+
+/* A membership change blocks writes for a round trip. The store would refuse them, which breaks off
+ * uploads and imports. So this waits for the change, while the writes stay in their queue. */
+static uint64_t run(void *context)
+{
+	struct ary_cluster *cluster = context;
+	bool could_write = may_write(cluster);
+	uint64_t rest_ms = run_once(cluster);
+
+	if (!could_write || !is_committing(cluster))
+		return rest_ms;
+	uint64_t end_ms = ary_cluster_now_ms(cluster) + QUORUM_TIMEOUT_MS;
+	do {
+		ary_replicator_wait(store_of(cluster), rest_ms);
+		rest_ms = run_once(cluster);
+	} while (is_committing(cluster) && ary_cluster_now_ms(cluster) < end_ms);
+	return rest_ms;
 }
 
 static const char *old_member(void *context)
@@ -472,11 +458,13 @@ static enum ary_status submit(void *context, const struct ary_replicator_group *
 	cluster->group = *group;
 	cluster->group_term = cluster->vote.term;
 	cluster->group_first = view.last + 1;
-	atomic_store(&cluster->uncommitted_ms, now_ms(cluster));
+	atomic_store(&cluster->uncommitted_ms, ary_cluster_now_ms(cluster));
 	enum ary_status status =
-		ary_raft_open_group(cluster->raft, now_ms(cluster), group->last, err);
-	if (status == ARY_OK)
+		ary_raft_open_group(cluster->raft, ary_cluster_now_ms(cluster), group->last, err);
+	if (status == ARY_OK) {
+		ary_cluster_send_group(cluster);
 		return ARY_OK;
+	}
 	end_group(cluster);
 	if (status == ARY_CANCELLED)
 		return status;
@@ -489,21 +477,29 @@ static enum ary_status submit(void *context, const struct ary_replicator_group *
 static enum ary_status await_group(struct ary_cluster *cluster, struct ary_error *err)
 {
 	struct ary_raft *raft = cluster->raft;
-	uint64_t end_ms = now_ms(cluster) + QUORUM_TIMEOUT_MS + 2 * cluster->options.election_ms +
-			  cluster->group.lines.size / GROUP_BYTES_PER_MS;
+	uint64_t timeout_ms = QUORUM_TIMEOUT_MS + 2 * cluster->options.election_ms;
+	uint64_t synced_ms = ary_cluster_now_ms(cluster);
 	bool is_deposed = false;
-	enum ary_status status = ary_raft_group_synced(raft, now_ms(cluster), err);
+	enum ary_status status = ary_raft_group_synced(raft, synced_ms, err);
 
-	while (status == ARY_OK && !is_deposed && now_ms(cluster) < end_ms &&
-	       ary_raft_group_state(raft) == ARY_GROUP_OPEN) {
-		uint64_t now = now_ms(cluster);
+	while (status == ARY_OK && !is_deposed && ary_raft_group_state(raft) == ARY_GROUP_OPEN) {
+		uint64_t now = ary_cluster_now_ms(cluster);
 		uint64_t due = ary_raft_due_ms(raft);
 
+		if (now >=
+		    ary_max_u64(synced_ms, atomic_load(&cluster->uncommitted_ms)) + timeout_ms)
+			break;
+		/* On a slow link, a group takes so long that peers come and go meanwhile. */
+		if (now >= synced_ms + cluster->options.heartbeat_ms) {
+			ary_cluster_publish(cluster);
+			ary_peer_health_check(cluster, now);
+			ary_read_index_tick(&cluster->read_index, now);
+		}
 		ary_replicator_wait(store_of(cluster), due > now ? due - now : 0);
 		ary_cluster_broadcast_progress(cluster, now);
 		status = receive_all(cluster, true, UINT64_MAX, &is_deposed, err);
 		if (status == ARY_OK)
-			status = ary_raft_tick(raft, now_ms(cluster), err);
+			status = ary_raft_tick(raft, ary_cluster_now_ms(cluster), err);
 	}
 	return status;
 }
@@ -524,6 +520,8 @@ static enum ary_status wait_for_quorum(void *context, struct ary_error *err)
 	if (is_committed) {
 		ARY_DCHECK(ary_invariants_has_quorum(cluster));
 		atomic_store(&cluster->uncommitted_ms, 0);
+		cluster->announce_ms = ary_cluster_now_ms(cluster) + ANNOUNCE_MS;
+		ary_replicator_run_by(store_of(cluster), cluster->announce_ms);
 		return ARY_OK;
 	}
 	ary_cluster_publish(cluster);
@@ -554,8 +552,8 @@ static void tick_requests(void *context)
 
 	if (ary_cluster_enter(cluster) == NULL)
 		return;
-	ary_forwards_tick(&cluster->forwards, now_ms(cluster));
-	ary_read_index_tick(&cluster->read_index, now_ms(cluster));
+	ary_forwards_tick(&cluster->forwards, ary_cluster_now_ms(cluster));
+	ary_read_index_tick(&cluster->read_index, ary_cluster_now_ms(cluster));
 	ary_cluster_leave(cluster);
 }
 

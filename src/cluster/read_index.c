@@ -11,9 +11,14 @@
 #include "store/raftlog/raft_log.h"
 
 enum {
-	/* The request of an unanswered ReadIndex round is resent after this time, because the
-	 * request or its reply may be lost. */
+	/* While a round is open, new reads get the next one after this time. */
+	OVERLAP_MS = 10,
+	/* An unanswered round is followed by another after this time, because its request or reply
+	 * may be lost. */
 	RESEND_MS = 100,
+	/* A read does not wait longer for a follower that catches up: another node has the
+	 * answer. */
+	CATCH_UP_MS_MAX = 60000,
 	/* How many election timeouts a read waits for a leader. */
 	TIMEOUT_ELECTIONS = 4,
 };
@@ -26,7 +31,7 @@ void ary_read_index_init(struct ary_read_index *reads, struct ary_cluster *clust
 
 void ary_read_index_release(struct ary_read_index *reads)
 {
-	ARY_CHECK(reads->waiting == NULL && reads->unapplied == NULL && reads->round.reads == NULL);
+	ARY_CHECK(reads->waiting == NULL && reads->unapplied == NULL && reads->asked == NULL);
 	ary_mutex_release(&reads->lock);
 }
 
@@ -75,7 +80,7 @@ static void send_numbers(struct ary_read_index *reads, size_t peer, enum ary_fra
 	struct ary_buf frame = {0};
 
 	if (ary_wire_put_numbers(&frame, kind, numbers, count))
-		(void)ary_peers_send_now(reads->cluster->peers, peer, ary_buf_view(&frame));
+		(void)ary_peers_send_control(reads->cluster->peers, peer, ary_buf_view(&frame));
 	ary_buf_release(&frame);
 }
 
@@ -85,11 +90,9 @@ static void send_round_locked(struct ary_read_index *reads, const struct ary_vie
 	ARY_REQUIRES(&reads->lock)
 {
 	struct ary_cluster *cluster = reads->cluster;
-	struct ary_read_round *round = &reads->round;
-	const uint64_t numbers[] = {round->number, round->term};
+	const uint64_t numbers[] = {reads->number, reads->term};
 	size_t leader = ary_cluster_peer_of(cluster, view->leader);
 
-	round->sent_ms = now_ms(reads);
 	for (size_t peer = 0; peer < ary_peers_count(cluster->peers); peer++) {
 		if (peer == cluster->options.peers.self ||
 		    (view->is_leader ? (view->voters >> peer & 1) == 0 : peer != leader))
@@ -100,52 +103,89 @@ static void send_round_locked(struct ary_read_index *reads, const struct ary_vie
 	}
 }
 
-/* On the leader: whether a quorum has confirmed the leader's term for the ReadIndex round in
- * progress. */
-static bool is_confirmed_locked(const struct ary_read_index *reads, const struct ary_view *view)
-	ARY_REQUIRES(&reads->lock)
+/* On the leader: whether a quorum has confirmed its term in the round NUMBER, or in a later one. */
+static bool is_confirmed_locked(const struct ary_read_index *reads, const struct ary_view *view,
+				uint64_t number) ARY_REQUIRES(&reads->lock)
 {
 	const struct ary_cluster *cluster = reads->cluster;
-	uint32_t acks = reads->round.acks;
+	int acks = 0;
 
-	if (atomic_load(&cluster->stored_term) == reads->round.term)
-		acks |= 1U << cluster->options.peers.self;
-	return 2 * __builtin_popcount(acks & view->voters) > view->voter_count;
+	for (uint32_t rest = view->voters; rest != 0; rest &= rest - 1) {
+		size_t peer = (size_t)__builtin_ctz(rest);
+
+		acks += peer == cluster->options.peers.self
+				? atomic_load(&cluster->stored_term) == reads->term
+				: reads->acks[peer] >= number;
+	}
+	return 2 * acks > view->voter_count;
 }
 
-/* Starts the next ReadIndex round, provided that no round is in progress, some reads are waiting,
- * and a leader is known. Reads that can proceed at once are moved to *READY. */
+static bool is_open_locked(const struct ary_read_index *reads, uint64_t number, uint64_t term)
+	ARY_REQUIRES(&reads->lock)
+{
+	return term == reads->term && number > reads->closed && number <= reads->number;
+}
+
+/* Closes the rounds up to NUMBER, and moves their reads to *TO, with the read index SEQ. */
+static void close_rounds_locked(struct ary_read_index *reads, uint64_t number, uint64_t seq,
+				struct ary_read **to) ARY_REQUIRES(&reads->lock)
+{
+	reads->closed = number;
+	for (struct ary_read **at = &reads->asked; *at != NULL;) {
+		struct ary_read *read = *at;
+
+		if (read->round > number) {
+			at = &read->next;
+			continue;
+		}
+		*at = read->next;
+		read->seq = seq;
+		push(to, read);
+	}
+}
+
+static bool is_round_due_locked(const struct ary_read_index *reads, uint64_t now_ms)
+	ARY_REQUIRES(&reads->lock)
+{
+	if (reads->asked == NULL)
+		return reads->waiting != NULL;
+	return now_ms >= reads->sent_ms + (reads->waiting != NULL ? OVERLAP_MS : RESEND_MS);
+}
+
+/* Starts the next round, if it is due and a leader is known. Reads that can proceed at once are
+ * moved to *READY. */
 static void start_round_locked(struct ary_read_index *reads, struct ary_read **ready)
 	ARY_REQUIRES(&reads->lock)
 {
-	struct ary_read_round *round = &reads->round;
+	uint64_t now = now_ms(reads);
 	struct ary_view view;
 
-	ary_cluster_view(reads->cluster, &view);
-	if (round->is_open || reads->waiting == NULL || (!view.is_leader && view.leader == 0))
+	if (!is_round_due_locked(reads, now))
 		return;
-	*round = (struct ary_read_round){.number = ++reads->number,
-					 .term = view.term,
-					 .is_open = true};
-	move(&reads->waiting, &round->reads);
-	if (view.is_leader && is_confirmed_locked(reads, &view)) {
-		move(&round->reads, ready);
-		round->is_open = false;
-	} else {
+	ary_cluster_view(reads->cluster, &view);
+	if (!view.is_leader && view.leader == 0)
+		return;
+	if (view.term != reads->term)
+		reads->closed = reads->number;
+	reads->number++;
+	reads->term = view.term;
+	reads->sent_ms = now;
+	for (struct ary_read *read = reads->waiting; read != NULL; read = read->next)
+		read->round = reads->number;
+	move(&reads->waiting, &reads->asked);
+	if (view.is_leader && is_confirmed_locked(reads, &view, reads->number))
+		close_rounds_locked(reads, reads->number, 0, ready);
+	else
 		send_round_locked(reads, &view);
-	}
 }
 
 void ary_read_index_begin_batch(struct ary_read_index *reads, struct ary_read *batch)
 {
-	uint64_t timeout_ms = TIMEOUT_ELECTIONS * reads->cluster->options.election_ms;
-	uint64_t deadline_ms = now_ms(reads) + timeout_ms;
+	uint64_t begun_ms = now_ms(reads);
 	struct ary_read *ready = NULL;
 
-	for (struct ary_read *read = batch; read != NULL; read = read->next) {
-		read->seq = 0;
-		read->deadline_ms = deadline_ms;
-	}
+	for (struct ary_read *read = batch; read != NULL; read = read->next)
+		read->begun_ms = begun_ms;
 	ary_mutex_lock(&reads->lock);
 	move(&batch, &reads->waiting);
 	start_round_locked(reads, &ready);
@@ -166,9 +206,8 @@ void ary_read_index_leader_changed(struct ary_read_index *reads)
 	struct ary_read *ready = NULL;
 
 	ary_mutex_lock(&reads->lock);
-	/* Restart the ReadIndex round in progress: its reply could come from a deposed leader. */
-	move(&reads->round.reads, &reads->waiting);
-	reads->round.is_open = false;
+	/* The reply to an open round could come from a deposed leader. */
+	close_rounds_locked(reads, reads->number, 0, &reads->waiting);
 	start_round_locked(reads, &ready);
 	ary_mutex_unlock(&reads->lock);
 	finish(ready, ARY_OK);
@@ -193,13 +232,21 @@ void ary_read_index_applied(struct ary_read_index *reads, uint64_t seq)
 	finish(ready, ARY_OK);
 }
 
-/* Moves the reads of LIST whose deadline has passed to EXPIRED. */
-static void take_expired(struct ary_read **list, uint64_t now_ms, struct ary_read **expired)
+void ary_read_index_note_progress(struct ary_read_index *reads)
+{
+	ary_mutex_lock(&reads->lock);
+	reads->progress_ms = now_ms(reads);
+	ary_mutex_unlock(&reads->lock);
+}
+
+/* Moves the reads of LIST that have waited for TIMEOUT_MS to EXPIRED. */
+static void take_expired(struct ary_read **list, uint64_t now_ms, uint64_t timeout_ms,
+			 struct ary_read **expired)
 {
 	while (*list != NULL) {
 		struct ary_read *read = *list;
 
-		if (read->deadline_ms > now_ms) {
+		if (read->begun_ms + timeout_ms > now_ms) {
 			list = &read->next;
 			continue;
 		}
@@ -210,18 +257,19 @@ static void take_expired(struct ary_read **list, uint64_t now_ms, struct ary_rea
 
 void ary_read_index_tick(struct ary_read_index *reads, uint64_t now_ms)
 {
-	struct ary_read_round *round = &reads->round;
+	uint64_t timeout_ms = TIMEOUT_ELECTIONS * atomic_load(&reads->cluster->election_ms);
 	struct ary_read *expired = NULL;
-	struct ary_view view;
+	struct ary_read *ready = NULL;
 
-	ary_cluster_view(reads->cluster, &view);
 	ary_mutex_lock(&reads->lock);
-	take_expired(&reads->waiting, now_ms, &expired);
-	take_expired(&reads->unapplied, now_ms, &expired);
-	take_expired(&round->reads, now_ms, &expired);
-	if (round->is_open && now_ms >= round->sent_ms + RESEND_MS)
-		send_round_locked(reads, &view);
+	take_expired(&reads->waiting, now_ms, timeout_ms, &expired);
+	take_expired(&reads->asked, now_ms, timeout_ms, &expired);
+	if (now_ms < reads->progress_ms + timeout_ms)
+		timeout_ms = ary_max_u64(timeout_ms, CATCH_UP_MS_MAX);
+	take_expired(&reads->unapplied, now_ms, timeout_ms, &expired);
+	start_round_locked(reads, &ready);
 	ary_mutex_unlock(&reads->lock);
+	finish(ready, ARY_OK);
 	finish(expired, ARY_NOT_LEADER);
 }
 
@@ -232,8 +280,7 @@ void ary_read_index_abort_all(struct ary_read_index *reads)
 	ary_mutex_lock(&reads->lock);
 	move(&reads->waiting, &all);
 	move(&reads->unapplied, &all);
-	move(&reads->round.reads, &all);
-	reads->round.is_open = false;
+	close_rounds_locked(reads, reads->number, 0, &all);
 	ary_mutex_unlock(&reads->lock);
 	finish(all, ARY_NOT_LEADER);
 }
@@ -260,18 +307,16 @@ bool ary_read_index_handle_confirmed(struct ary_read_index *reads, size_t peer,
 	struct ary_wire wire = {.rest = body};
 	uint64_t number = ary_wire_number(&wire);
 	uint64_t term = ary_wire_number(&wire);
-	struct ary_read_round *round = &reads->round;
 	struct ary_read *ready = NULL;
 	struct ary_view view;
 
 	ary_cluster_view(reads->cluster, &view);
 	ary_mutex_lock(&reads->lock);
 	bool is_member = view.ids[peer] == ary_cluster_id_at(reads->cluster, peer);
-	if (is_member && round->is_open && round->number == number && round->term == term) {
-		round->acks |= 1U << peer;
-		if (is_confirmed_locked(reads, &view)) {
-			move(&round->reads, &ready);
-			round->is_open = false;
+	if (is_member && is_open_locked(reads, number, term)) {
+		reads->acks[peer] = ary_max_u64(reads->acks[peer], number);
+		if (is_confirmed_locked(reads, &view, number)) {
+			close_rounds_locked(reads, number, 0, &ready);
 			start_round_locked(reads, &ready);
 		}
 	}
@@ -283,7 +328,7 @@ bool ary_read_index_handle_confirmed(struct ary_read_index *reads, size_t peer,
 void ary_read_index_forget(struct ary_read_index *reads, size_t peer)
 {
 	ary_mutex_lock(&reads->lock);
-	reads->round.acks &= ~(1U << peer);
+	reads->acks[peer] = 0;
 	ary_mutex_unlock(&reads->lock);
 }
 
@@ -364,6 +409,7 @@ static void push_commit_hint(struct ary_cluster *cluster, size_t peer, uint64_t 
 		.seq_term = term,
 		.committed = seq,
 		.time_ms = time_ms,
+		.is_ping = true,
 	};
 	ary_cluster_enqueue(cluster, inbound);
 }
@@ -376,7 +422,6 @@ bool ary_read_index_handle_reply(struct ary_read_index *reads, size_t peer, stru
 	uint64_t term = ary_wire_number(&wire);
 	uint64_t seq = ary_wire_number(&wire);
 	uint64_t time_ms = ary_wire_number(&wire);
-	struct ary_read_round *round = &reads->round;
 	struct ary_read *ready = NULL;
 	struct ary_store *store = wire.is_bad ? NULL : ary_cluster_enter(cluster);
 
@@ -386,12 +431,9 @@ bool ary_read_index_handle_reply(struct ary_read_index *reads, size_t peer, stru
 	 * leader's clock. */
 	ary_raft_log_note_time(store, time_ms);
 	ary_mutex_lock(&reads->lock);
-	bool is_ours = round->is_open && round->number == number && round->term == term;
+	bool is_ours = is_open_locked(reads, number, term);
 	if (is_ours) {
-		for (struct ary_read *read = round->reads; read != NULL; read = read->next)
-			read->seq = seq;
-		move(&round->reads, &reads->unapplied);
-		round->is_open = false;
+		close_rounds_locked(reads, number, seq, &reads->unapplied);
 		start_round_locked(reads, &ready);
 	}
 	ary_mutex_unlock(&reads->lock);

@@ -7,7 +7,9 @@
  * asks the leader, which confirms its term in the same way and replies with its last applied seq:
  * the read index. The read then waits until the follower has applied that seq.
  *
- * Reads are batched: all reads that begin during one round share the next round.
+ * Reads are batched: a round serves all reads that began before it. The next round begins when one
+ * is answered. On a distant link it begins earlier, so rounds overlap, and a read does not wait for
+ * the round trips of earlier reads.
  *
  * Threads: any. */
 #ifndef ARY_CLUSTER_READ_INDEX_H
@@ -19,6 +21,7 @@
 
 #include "base/bytes.h"
 #include "base/status.h"
+#include "cluster/transport/peers.h"
 #include "env/thread.h"
 
 struct ary_cluster;
@@ -32,27 +35,24 @@ struct ary_read {
 	enum ary_status status;
 	struct ary_read *next; /* links a batch; private to read_index.c after the begin */
 	/* The remaining fields are private to read_index.c. */
-	uint64_t seq; /* the read index: the read waits until this seq is applied */
-	uint64_t deadline_ms;
+	uint64_t seq;	/* the read index: the read waits until this seq is applied */
+	uint64_t round; /* the number of the first round that began after the read */
+	uint64_t begun_ms;
 };
 
-/* One ReadIndex round: the leader confirms its term with a quorum, or a follower asks the leader
- * for the read index. */
-struct ary_read_round {
-	struct ary_read *reads; /* the reads that this round serves */
-	uint64_t number;
-	uint64_t term;
-	uint64_t sent_ms;
-	unsigned acks; /* bit mask of the peers that have confirmed the term */
-	bool is_open;
-};
-
+/* In a *round*, the leader confirms its term with a quorum, or a follower asks the leader for the
+ * read index. Rounds have rising numbers. */
 struct ary_read_index {
 	struct ary_cluster *cluster;
-	struct ary_mutex lock; /* guards the rest */
-	struct ary_read_round round;
-	uint64_t number;	    /* the number of the last round */
-	struct ary_read *waiting;   /* reads that wait for the next round */
+	struct ary_mutex lock;	      /* guards the rest */
+	uint64_t number;	      /* of the last round */
+	uint64_t closed;	      /* the rounds up to this number are answered or abandoned */
+	uint64_t term;		      /* of the open rounds */
+	uint64_t sent_ms;	      /* when the last round began */
+	uint64_t acks[ARY_PEERS_MAX]; /* the last round in which each peer has confirmed the term */
+	uint64_t progress_ms;	  /* when entries were last known to be on their way to this node */
+	struct ary_read *waiting; /* reads that wait for the next round */
+	struct ary_read *asked;	  /* reads that wait for the answer of an open round */
 	struct ary_read *unapplied; /* reads that wait until their read index is applied */
 };
 
@@ -65,16 +65,20 @@ void ary_read_index_begin(struct ary_read_index *reads, struct ary_read *read);
 /* As ary_read_index_begin, for each read of the list BATCH. They all get the same round. */
 void ary_read_index_begin_batch(struct ary_read_index *reads, struct ary_read *batch);
 
-/* Call this when the leader or the term has changed. Restarts the ReadIndex round in progress. */
+/* Call this when the leader or the term has changed. Abandons the open rounds. */
 void ary_read_index_leader_changed(struct ary_read_index *reads);
 
 /* This node has applied all entries up to SEQ. Completes the reads that waited for them. */
 void ary_read_index_applied(struct ary_read_index *reads, uint64_t seq);
 
+/* Call this while entries are on their way to this node. Restarts the timeouts of the reads that
+ * wait for them. */
+void ary_read_index_note_progress(struct ary_read_index *reads);
+
 /* Drops the confirmation of PEER, whose index another node may get. */
 void ary_read_index_forget(struct ary_read_index *reads, size_t peer);
 
-/* Resends the request of an unanswered ReadIndex round, and fails the reads that have timed out. */
+/* Begins a round if one is due, and fails the reads that have timed out. */
 void ary_read_index_tick(struct ary_read_index *reads, uint64_t now_ms);
 
 /* Fails all reads with NOT_LEADER. Call this when the store is about to close: the reads of this

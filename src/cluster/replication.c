@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 /* Log replication: sends Raft's messages, and fills each AppendEntries with its entries, which
- * libraft does not have. AppendEntries are pipelined, with a limit on the bytes in flight.
+ * libraft does not have. AppendEntries are pipelined (transport/pipeline.h). A follower that falls
+ * behind is served from the log on disk, in fewer and larger messages.
  *
- * libraft wants to resend all that a follower lacks whenever the follower has not answered within a
- * heartbeat. But a TCP connection loses nothing as long as it lasts. So each entry is sent once,
- * and again only if its connection broke or the follower rejected it. A follower that falls behind
- * is served from the log on disk, in fewer and larger messages.
+ * On a slow link, entries delay the heartbeats behind them by many election timeouts. So the leader
+ * also sends *pings*: heartbeats on the control channel (transport/peers.h), which name only
+ * entries that the follower has acknowledged. A follower answers them as long as bytes arrive on
+ * the data channel. So each answer also shows that replication makes progress.
  *
  * With little memory, large entries and batches are streamed from the log (transport/outbox.h). So
  * a slow follower holds only its share of the cap, and at most one group that fits the cap. */
@@ -19,60 +20,12 @@
 #include "store/raftlog/raft_log.h"
 #include "store/space/room.h"
 
-enum {
-	/* The target size of the entries in one message; an atomic batch is never split. Each
-	 * message also serves as a heartbeat, so sending it must not take long. */
-	MESSAGE_BYTES = 1 << 20,
-	/* Flow control: with this many bytes in flight to a follower, further entries wait for an
-	 * acknowledgement. */
-	INFLIGHT_BYTES_MAX = 8 << 20,
-};
+/* The target size of the entries in one message; an atomic batch is never split. */
+enum { MESSAGE_BYTES = 1 << 20 };
 
 static struct ary_store *store_of(const struct ary_cluster *cluster)
 {
 	return atomic_load(&cluster->store);
-}
-
-/* ---- Entries in flight ---- */
-
-/* Removes the in-flight messages from PIPELINE whose entries the follower has acknowledged,
- * according to its match index. */
-static void drop_acked(struct ary_cluster *cluster, struct ary_pipeline *pipeline)
-{
-	uint64_t seq = ary_raft_match_seq(cluster->raft, pipeline->wanted.peer_id);
-	size_t count = 0;
-
-	for (; count < pipeline->count && pipeline->inflight[count].last <= seq; count++) {
-		pipeline->bytes -= pipeline->inflight[count].bytes;
-		pipeline->memory_bytes -= pipeline->inflight[count].memory_bytes;
-	}
-	if (count == 0)
-		return;
-	pipeline->count -= count;
-	memmove(pipeline->inflight, pipeline->inflight + count,
-		pipeline->count * sizeof(*pipeline->inflight));
-	pipeline->is_rejected = false;
-}
-
-static bool has_room(const struct ary_cluster *cluster, const struct ary_pipeline *pipeline)
-{
-	return pipeline->count < ARY_INFLIGHT_MAX && pipeline->bytes < INFLIGHT_BYTES_MAX &&
-	       pipeline->memory_bytes < ary_cluster_peer_bytes(cluster);
-}
-
-/* Whether the entries that PIPELINE has in flight need no resend: MESSAGE continues them, in the
- * same term and on the same CONNECTION. If the follower has rejected entries, this stays true until
- * the pipeline is one election timeout old. That delay limits the resends to a follower whose disk
- * is full. */
-static bool is_in_flight(const struct ary_cluster *cluster, const struct ary_pipeline *pipeline,
-			 const struct ary_raft_message *message, uint64_t connection)
-{
-	return pipeline->connection == connection && pipeline->wanted.term == message->term &&
-	       message->seq >= pipeline->first &&
-	       message->seq <= pipeline->wanted.seq + pipeline->wanted.count &&
-	       (!pipeline->is_rejected ||
-		ary_monotonic_ms(cluster->options.env) <
-			pipeline->begun_ms + cluster->options.election_ms);
 }
 
 /* ---- Entries ---- */
@@ -188,26 +141,20 @@ static bool send_entries(struct ary_cluster *cluster, size_t to, uint64_t last)
 
 	message.seq = pipeline->last;
 	message.seq_term = pipeline->last_term;
+	message.time_ms = ary_raft_log_now_ms(store_of(cluster));
 	/* Usually the follower lacks only the current group commit, which is in memory. A large
 	 * group that contains atomic batches is read from the log instead. It must be split between
 	 * batches, and only decoded records show where a batch ends. */
 	if (group->last > 0 && group->last <= last && message.seq + 1 == cluster->group_first &&
-	    !group->is_discarded && (!group->has_batch || group->lines.size <= INFLIGHT_BYTES_MAX))
+	    !group->is_discarded &&
+	    (!group->has_batch || group->lines.size <= ARY_INFLIGHT_BYTES_MAX))
 		shared = pack_group(cluster, &message);
 	else
 		shared = made = pack_entries(cluster, to, &message, last);
 	bool is_sent = shared != NULL && ary_peers_send_shared(cluster->peers, to, shared);
-	if (is_sent) {
-		uint64_t bytes = shared->frames.size + shared->tail.bytes;
-
-		pipeline->last = message.seq;
-		pipeline->last_term = message.seq_term;
-		pipeline->inflight[pipeline->count].last = message.seq;
-		pipeline->inflight[pipeline->count].bytes = bytes;
-		pipeline->inflight[pipeline->count++].memory_bytes = shared->frames.size;
-		pipeline->bytes += bytes;
-		pipeline->memory_bytes += shared->frames.size;
-	}
+	if (is_sent)
+		ary_pipeline_add(pipeline, message.seq, message.seq_term, shared->frames.size,
+				 shared->tail.bytes);
 	ary_shared_frames_unref(made);
 	return is_sent;
 }
@@ -220,8 +167,43 @@ static void send_without_entries(struct ary_cluster *cluster, size_t to,
 	struct ary_buf *frame = &cluster->frame;
 
 	frame->size = 0;
-	if (ary_wire_put_message(frame, message, (struct ary_bytes){NULL, 0}))
+	if (!ary_wire_put_message(frame, message, (struct ary_bytes){NULL, 0}))
+		return;
+	/* A leader's messages must stay in order with its entries. */
+	if (!message->is_ping &&
+	    (ary_raft_message_replicates(message) || message->kind == ARY_RAFT_TIMEOUT_NOW))
 		(void)ary_peers_send(cluster->peers, to, ary_buf_view(frame));
+	else
+		(void)ary_peers_send_control(cluster->peers, to, ary_buf_view(frame));
+}
+
+/* Sends a ping to peer TO, if one is due. MESSAGE, an AppendEntries, is the template. */
+static void send_ping(struct ary_cluster *cluster, size_t to,
+		      const struct ary_raft_message *message)
+{
+	const struct ary_pipeline *pipeline = &cluster->pipelines[to];
+	struct ary_ping *last = &cluster->pings[to];
+	struct ary_replicated_log log;
+	/* Followers take their time from pings, so a clock that was set back cannot wait. */
+	bool is_due = ary_cluster_now_ms(cluster) >=
+			      last->sent_ms + cluster->options.heartbeat_ms / 2 ||
+		      message->time_ms < last->time_ms;
+
+	if (!is_due || ary_pipeline_is_stuck(pipeline) ||
+	    !ary_peers_has_control(cluster->peers, to))
+		return;
+	struct ary_raft_message ping = *message;
+	ary_raft_log_describe(store_of(cluster), &log);
+	ping.seq = ary_min_u64(ary_raft_match_seq(cluster->raft, ping.peer_id), ping.committed);
+	ping.seq_term = ary_replicator_log_term(&log, ping.seq);
+	if (ping.seq == 0 || ping.seq_term == 0)
+		return;
+	ping.count = 0;
+	ping.is_ping = true;
+	ping.sends_entries = ary_pipeline_is_sending(pipeline);
+	ping.holds_writes = atomic_load(&cluster->forwards.held[to]) > 0;
+	*last = (struct ary_ping){.sent_ms = ary_cluster_now_ms(cluster), .time_ms = ping.time_ms};
+	send_without_entries(cluster, to, &ping);
 }
 
 /* Sends the entries that peer TO lacks, as far as its pipeline has room. False: nothing was
@@ -232,8 +214,8 @@ static bool send_wanted(struct ary_cluster *cluster, size_t to)
 	uint64_t last = pipeline->wanted.seq + pipeline->wanted.count;
 	bool is_sent = false;
 
-	drop_acked(cluster, pipeline);
-	while (pipeline->last < last && has_room(cluster, pipeline) &&
+	while (pipeline->last < last &&
+	       ary_pipeline_has_room(pipeline, ary_cluster_peer_bytes(cluster)) &&
 	       send_entries(cluster, to, last))
 		is_sent = true;
 	return is_sent;
@@ -246,16 +228,9 @@ static void send_append_entries(struct ary_cluster *cluster, size_t to,
 {
 	struct ary_pipeline *pipeline = &cluster->pipelines[to];
 
-	if (!is_in_flight(cluster, pipeline, message, connection))
-		*pipeline =
-			(struct ary_pipeline){.wanted = *message,
-					      .connection = connection,
-					      .first = message->seq,
-					      .last = message->seq,
-					      .last_term = message->seq_term,
-					      .begun_ms = ary_monotonic_ms(cluster->options.env)};
-	else if (message->count > 0)
-		pipeline->wanted = *message;
+	ary_pipeline_want(pipeline, message, connection, ary_cluster_now_ms(cluster),
+			  cluster->options.election_ms);
+	send_ping(cluster, to, message);
 	uint64_t last = pipeline->wanted.seq + pipeline->wanted.count;
 	if (send_wanted(cluster, to))
 		return;
@@ -264,7 +239,8 @@ static void send_append_entries(struct ary_cluster *cluster, size_t to,
 	 * the follower's reply tells whether all entries have arrived. The exception is a log that
 	 * no longer has the next entries. Then keep libraft's `seq`, because the follower must
 	 * reject the message to get a snapshot install. */
-	if (pipeline->last == last || !has_room(cluster, pipeline)) {
+	if (pipeline->last == last ||
+	    !ary_pipeline_has_room(pipeline, ary_cluster_peer_bytes(cluster))) {
 		message->seq = pipeline->last;
 		message->seq_term = pipeline->last_term;
 	}
@@ -284,8 +260,10 @@ static void send_message(struct ary_cluster *cluster, const struct ary_raft_mess
 	    !ary_divergence_send_timelines(cluster, to, connection))
 		return;
 	copy.time_ms = ary_raft_log_now_ms(store_of(cluster));
-	copy.is_full = message->kind == ARY_RAFT_APPEND_ENTRIES_RESULT &&
-		       !ary_room_is_left(store_of(cluster));
+	if (message->kind == ARY_RAFT_APPEND_ENTRIES_RESULT) {
+		copy.is_full = !ary_room_is_left(store_of(cluster));
+		copy.is_ping = cluster->inbound != NULL && cluster->inbound->message.is_ping;
+	}
 	if (message->kind == ARY_RAFT_APPEND_ENTRIES) {
 		send_append_entries(cluster, to, &copy, connection);
 		return;
@@ -295,6 +273,31 @@ static void send_message(struct ary_cluster *cluster, const struct ary_raft_mess
 	if (message->kind == ARY_RAFT_INSTALL_SNAPSHOT)
 		cluster->pipelines[to].connection = 0;
 	send_without_entries(cluster, to, &copy);
+}
+
+/* Whether the pipeline to peer TO is in use, and its connection has lasted. */
+static bool is_connected(const struct ary_cluster *cluster, size_t to)
+{
+	uint64_t connection = cluster->pipelines[to].connection;
+
+	return connection != 0 && connection == ary_peers_connection(cluster->peers, to);
+}
+
+void ary_cluster_send_group(struct ary_cluster *cluster)
+{
+	for (size_t to = 0; to < ary_peers_count(cluster->peers); to++) {
+		struct ary_pipeline *pipeline = &cluster->pipelines[to];
+		struct ary_raft_message *wanted = &pipeline->wanted;
+
+		if (wanted->seq + wanted->count + 1 != cluster->group_first ||
+		    wanted->term != cluster->group_term ||
+		    wanted->peer_id != cluster->view.ids[to] || pipeline->is_rejected ||
+		    !is_connected(cluster, to))
+			continue;
+		wanted->count = cluster->group.last - wanted->seq;
+		wanted->committed = cluster->group_first - 1;
+		(void)send_wanted(cluster, to);
+	}
 }
 
 void ary_cluster_send_commit(struct ary_cluster *cluster, size_t peer)
@@ -357,12 +360,16 @@ void ary_cluster_note_result(struct ary_cluster *cluster, const struct ary_raft_
 
 	if (to != SIZE_MAX)
 		cluster->replies[to] = (struct ary_follower_reply){
-			.heard_ms = ary_monotonic_ms(cluster->options.env),
+			.heard_ms = ary_cluster_now_ms(cluster),
 			.committed = result->committed,
 			.is_full = result->is_full,
 		};
-	if (pipeline != NULL && result->rejected > 0)
-		pipeline->is_rejected = true;
+	if (pipeline == NULL)
+		return;
+	ary_pipeline_note_result(pipeline, result);
+	if (cluster->group.last > 0 && (cluster->view.voters >> to & 1) != 0 &&
+	    ary_pipeline_is_sending(pipeline))
+		atomic_store(&cluster->uncommitted_ms, cluster->replies[to].heard_ms);
 }
 
 /* Sends InstallSnapshot if RESULT shows that a follower lacks entries that it has acknowledged, as
@@ -397,7 +404,7 @@ void ary_cluster_send_more(struct ary_cluster *cluster, const struct ary_raft_me
 	size_t to;
 	const struct ary_pipeline *pipeline = pipeline_of(cluster, result, &to);
 
-	if (pipeline != NULL && pipeline->connection == ary_peers_connection(cluster->peers, to))
+	if (pipeline != NULL && is_connected(cluster, to))
 		(void)send_wanted(cluster, to);
 	restore_lost_entries(cluster, result);
 }

@@ -94,7 +94,8 @@ void ary_cluster_broadcast_progress(struct ary_cluster *cluster, uint64_t now_ms
 		/* A lost report does no harm: the next one follows soon. */
 		for (size_t peer = 0; peer < ARY_PEERS_MAX; peer++) {
 			if (peer != self && view.ids[peer] != 0)
-				(void)ary_peers_send(cluster->peers, peer, ary_buf_view(&frame));
+				(void)ary_peers_send_control(cluster->peers, peer,
+							     ary_buf_view(&frame));
 		}
 	}
 	ary_buf_release(&frame);

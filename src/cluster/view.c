@@ -34,7 +34,7 @@ enum {
 
 static uint64_t silent_ms_max(const struct ary_cluster *cluster)
 {
-	return ary_max_u64(SILENT_ELECTIONS * cluster->options.election_ms, SILENT_MS_MIN);
+	return ary_max_u64(SILENT_ELECTIONS * atomic_load(&cluster->election_ms), SILENT_MS_MIN);
 }
 
 /* Marks PEER as lagging in VIEW if it does not answer, or does not get the committed entries in
@@ -129,6 +129,12 @@ bool ary_cluster_can_participate(struct ary_cluster *cluster, size_t peer)
 	return ary_cluster_is_reachable(cluster, peer) && is_known_at(cluster, peer);
 }
 
+static bool accepts_control(struct ary_cluster *cluster, size_t peer)
+{
+	return ary_cluster_id_at(cluster, peer) != 0 &&
+	       !ary_cluster_lacks(cluster, peer, ARY_PROTOCOL_CONTROL);
+}
+
 /* Pauses the connections to peers that are not needed, and resumes the others. Sends a new HELLO to
  * each peer that was added, removed or replaced since BEFORE. */
 static void update_connections(struct ary_cluster *cluster, const struct ary_view *before,
@@ -147,6 +153,8 @@ static void update_connections(struct ary_cluster *cluster, const struct ary_vie
 		ary_peers_pause(cluster->peers, peer, !is_wanted);
 		if (view->ids[peer] != before->ids[peer])
 			ary_peers_resend_hello(cluster->peers, peer);
+		ary_peers_use_control(cluster->peers, peer,
+				      is_wanted && accepts_control(cluster, peer));
 	}
 }
 

@@ -5,6 +5,7 @@
 #include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -41,10 +42,15 @@ enum { READ_AHEAD_BYTES = 4096 };
 
 /* The kernel grows a socket's buffers to several MiB, which count toward a container's memory. So
  * they are limited once the cap ARY_MEMORY_PEERS is below SMALL_CAP_BYTES. */
-enum { SMALL_CAP_BYTES = 8 << 20, RECEIVE_BUFFER_BYTES = 192 * 1024, UNSENT_BYTES = 64 * 1024 };
+enum { SMALL_CAP_BYTES = 8 << 20, RECEIVE_BUFFER_BYTES = 192 * 1024 };
+
+/* TCP_NOTSENT_LOWAT. Without it, a blocked send resumes only when a third of the socket's buffer is
+ * free. On a slow link, that takes longer than SEND_TIMEOUT_MS. */
+enum { UNSENT_BYTES = 64 * 1024 };
 
 struct ary_link {
 	int fd;
+	_Atomic uint64_t received_bytes;
 	bool has_small_buffers;
 	bool has_timed_out;	 /* in the handshake */
 	bool is_corked;		 /* sent bytes go to `backlog`, and not to the socket */
@@ -78,6 +84,9 @@ static void set_options(int fd)
 		int value;
 	} rows[] = {
 		{IPPROTO_TCP, TCP_NODELAY, 1},
+		{IPPROTO_TCP, TCP_NOTSENT_LOWAT, UNSENT_BYTES},
+		/* No exponential backoff while only a few packets, such as pings, are in flight. */
+		{IPPROTO_TCP, TCP_THIN_LINEAR_TIMEOUTS, 1},
 		{IPPROTO_TCP, TCP_USER_TIMEOUT, ACK_TIMEOUT_MS},
 		{SOL_SOCKET, SO_KEEPALIVE, 1},
 		{IPPROTO_TCP, TCP_KEEPIDLE, KEEPALIVE_S},
@@ -89,17 +98,15 @@ static void set_options(int fd)
 				 sizeof(rows[i].value));
 }
 
-/* Limits the kernel's buffers for LINK if memory is short. The limits last as long as LINK. */
+/* Limits the receive buffer of LINK if memory is short. The limit lasts as long as LINK. */
 static void fit_buffers(struct ary_link *link)
 {
 	const int received = RECEIVE_BUFFER_BYTES;
-	const int unsent = UNSENT_BYTES;
 
 	if (link->has_small_buffers || ary_memory_cap(ARY_MEMORY_PEERS) >= SMALL_CAP_BYTES)
 		return;
 	link->has_small_buffers = true;
 	(void)setsockopt(link->fd, SOL_SOCKET, SO_RCVBUF, &received, sizeof(received));
-	(void)setsockopt(link->fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent, sizeof(unsent));
 }
 
 /* Connects to the first address of INFO that answers. Returns the descriptor, or the negative
@@ -488,7 +495,6 @@ enum ary_status ary_link_send(struct ary_link *link, const void *data, size_t si
 			      struct ary_error *err)
 {
 	ARY_CHECK(link->backlog.size == 0);
-	fit_buffers(link);
 	return send_all(link, data, size, false, err);
 }
 
@@ -535,8 +541,19 @@ enum ary_status ary_link_receive(struct ary_link *link, void *data, size_t size,
 			return ary_fail(err, ARY_IO, "the connection to another node broke off");
 		rest += got;
 		size -= (size_t)got;
+		atomic_fetch_add(&link->received_bytes, (uint64_t)got);
 	}
 	return ARY_OK;
+}
+
+uint64_t ary_link_received_bytes(const struct ary_link *link)
+{
+	return atomic_load(&link->received_bytes);
+}
+
+uint64_t ary_link_rtt_ms(const struct ary_link *link)
+{
+	return ary_net_tcp_info(link->fd).tcpi_rtt / 1000;
 }
 
 void ary_link_allow_pauses(struct ary_link *link)

@@ -64,6 +64,12 @@ ARY_MUST_CHECK enum ary_status ary_link_flush(struct ary_link *link, struct ary_
 ARY_MUST_CHECK enum ary_status ary_link_receive(struct ary_link *link, void *data, size_t size,
 						struct ary_error *err);
 
+/* Returns how many bytes LINK has received. The number grows during a receive. Threads: any. */
+uint64_t ary_link_received_bytes(const struct ary_link *link);
+
+/* Returns TCP's smoothed round-trip time of LINK. Threads: any. */
+uint64_t ary_link_rtt_ms(const struct ary_link *link);
+
 /* Sets how long ary_link_receive waits for the next bytes. 0: no limit. */
 void ary_link_set_timeout(struct ary_link *link, uint64_t timeout_ms);
 

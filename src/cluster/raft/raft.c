@@ -479,6 +479,13 @@ enum ary_status ary_raft_transfer_leadership(struct ary_raft *raft, uint64_t now
 	return ary_raft_run_steps(raft, &step, err);
 }
 
+void ary_raft_set_election_ms(struct ary_raft *raft, uint64_t election_ms)
+{
+	/* Each call of libraft draws a new random timeout, which favours the short ones. */
+	if (raft->lib.election_timeout != election_ms)
+		raft_set_election_timeout(&raft->lib, (unsigned)election_ms);
+}
+
 void ary_raft_defer_election(struct ary_raft *raft, bool defers)
 {
 	raft->timeout.defers = defers;

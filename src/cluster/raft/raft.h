@@ -72,6 +72,10 @@ struct ary_raft_message {
 	bool is_pre_vote; /* RequestVote and its result: a pre-vote, which changes no term */
 	bool is_transfer; /* RequestVote: for a leadership transfer, so it may depose the leader */
 	bool is_full; /* AppendEntries result: the sender's disk is full; not used by this module */
+	/* For pings (cluster/replication.c); not used by this module: */
+	bool is_ping;	       /* a heartbeat that may overtake entries, or its result */
+	bool sends_entries;    /* entries are on their way to the receiver */
+	bool holds_writes;     /* the leader is receiving or committing writes of the receiver */
 	const uint64_t *terms; /* received AppendEntries: the term of each entry; borrowed */
 	/* In a received AppendEntries with a configuration entry: the members in that entry;
 	 * borrowed. Otherwise NULL. A configuration entry must be the only entry of its message, or
@@ -212,6 +216,9 @@ ARY_MUST_CHECK enum ary_status ary_raft_change_members(struct ary_raft *raft, ui
  * this node is not the leader, or if a group commit or another transfer is in progress. */
 ARY_MUST_CHECK enum ary_status ary_raft_transfer_leadership(struct ary_raft *raft, uint64_t now_ms,
 							    uint64_t to, struct ary_error *err);
+
+/* Replaces the election timeout of the options. */
+void ary_raft_set_election_ms(struct ary_raft *raft, uint64_t election_ms);
 
 /* If DEFERS is true, this node lengthens its election timeout, so that other nodes stand for
  * election first. */

@@ -117,6 +117,13 @@ enum ary_status ary_raft_transfer_leadership(struct ary_raft *raft, uint64_t now
 	refuse();
 }
 
+void ary_raft_set_election_ms(struct ary_raft *raft, uint64_t election_ms)
+{
+	(void)raft;
+	(void)election_ms;
+	refuse();
+}
+
 void ary_raft_defer_election(struct ary_raft *raft, bool defers)
 {
 	(void)raft;

@@ -9,6 +9,7 @@
 #include <stdatomic.h>
 
 #include "base/bytes.h"
+#include "cluster/transport/wire.h"
 #include "net/psk_link.h"
 
 enum { ARY_FRAME_BODY_START_BYTES = 64 * 1024 };
@@ -22,6 +23,7 @@ struct ary_frame_body {
 	/* Becomes true when the sender has a newer connection; borrowed. NULL: the frame is valid
 	 * even then. */
 	const _Atomic bool *is_superseded;
+	enum ary_channel channel;
 };
 
 size_t ary_frame_body_size(const struct ary_frame_body *body);

@@ -52,14 +52,6 @@ static bool has_room_locked(const struct ary_inbox *inbox, uint64_t bytes)
 	return inbox->bytes == 0 || inbox->bytes + bytes <= room_bytes();
 }
 
-bool ary_inbox_has_room(struct ary_inbox *inbox, uint64_t bytes)
-{
-	ary_mutex_lock(&inbox->lock);
-	bool has_room = has_room_locked(inbox, bytes);
-	ary_mutex_unlock(&inbox->lock);
-	return has_room;
-}
-
 bool ary_inbox_wait_for_room(struct ary_inbox *inbox, uint64_t bytes, uint64_t timeout_ms)
 {
 	ary_mutex_lock(&inbox->lock);
@@ -91,7 +83,7 @@ bool ary_inbox_put(struct ary_inbox *inbox, struct ary_inbound_message *inbound)
 bool ary_inbox_coalesce(struct ary_raft_message *message, const struct ary_raft_message *next)
 {
 	uint64_t last = message->seq + message->count;
-	uint64_t committed = ary_max_u64(message->committed, next->committed);
+	const struct ary_raft_message first = *message;
 
 	if (message->kind != ARY_RAFT_APPEND_ENTRIES || next->kind != ARY_RAFT_APPEND_ENTRIES ||
 	    message->peer_id != next->peer_id || message->term != next->term ||
@@ -104,8 +96,11 @@ bool ary_inbox_coalesce(struct ary_raft_message *message, const struct ary_raft_
 		*message = *next;
 	else if (next->count > 0 || next->seq > last)
 		return false;
-	message->committed = committed;
-	message->time_ms = ary_max_u64(message->time_ms, next->time_ms);
+	message->committed = ary_max_u64(first.committed, next->committed);
+	message->time_ms = next->time_ms != 0 ? next->time_ms : first.time_ms;
+	message->is_ping = first.is_ping && next->is_ping;
+	message->sends_entries = first.sends_entries || next->sends_entries;
+	message->holds_writes = first.holds_writes || next->holds_writes;
 	return true;
 }
 
@@ -116,18 +111,19 @@ static bool coalesce(struct ary_inbound_message *inbound, struct ary_inbound_mes
 	struct ary_raft_message message = inbound->message;
 	struct ary_raft_message last = next->message;
 
-	/* A commit hint (a locally made heartbeat) may name entries that have not arrived yet, so
-	 * clamp its seq to the last entry of INBOUND. */
+	/* A commit hint (a locally made heartbeat) may name entries that have not arrived yet. So
+	 * it merges only into entries, and its seq is clamped to the last of them. */
+	if (inbound->is_commit_hint || (next->is_commit_hint && message.count == 0))
+		return false;
 	if (next->is_commit_hint)
 		last.seq = ary_min_u64(last.seq, message.seq + message.count);
 	uint64_t bytes = inbound->lines.size + next->lines.size;
-	if (next->is_placeholder || bytes > ary_min_u64(COALESCED_BYTES_MAX, room_bytes()) ||
+	if (bytes > ary_min_u64(COALESCED_BYTES_MAX, room_bytes()) ||
 	    !ary_inbox_coalesce(&message, &last) ||
 	    !ary_buf_reserve(&inbound->lines, next->lines.size) ||
 	    !ary_buf_reserve(&inbound->terms, next->terms.size))
 		return false;
 	inbound->message = message;
-	inbound->is_commit_hint = inbound->is_commit_hint && next->is_commit_hint;
 	return ary_buf_append(&inbound->lines, ary_buf_view(&next->lines)) &&
 	       ary_buf_append(&inbound->terms, ary_buf_view(&next->terms));
 }

@@ -28,9 +28,6 @@ struct ary_inbound_message {
 	/* not sent by a peer: read_index.c made this heartbeat, to tell the commit thread a new
 	 * commit index */
 	bool is_commit_hint;
-	/* A heartbeat in place of an AppendEntries that waits for room. It is never coalesced into
-	 * an earlier message, so that it restarts the election timer after that message's fsync. */
-	bool is_placeholder;
 };
 
 struct ary_inbox {
@@ -44,9 +41,6 @@ struct ary_inbox {
 
 void ary_inbox_init(struct ary_inbox *inbox);
 void ary_inbox_release(struct ary_inbox *inbox);
-
-/* Whether BYTES of entries fit now. */
-bool ary_inbox_has_room(struct ary_inbox *inbox, uint64_t bytes);
 
 /* Waits until BYTES of entries fit. False: no message was finished for TIMEOUT_MS. Later waits then
  * fail at once, until one is finished. */

@@ -31,15 +31,16 @@ static bool put_hello(struct ary_peer_sender *sender, struct ary_buf *frame, boo
 {
 	const struct ary_peers_options *options = sender->options;
 	const struct ary_peers_handler *handler = &options->handler;
+	bool is_data = sender->channel == ARY_CHANNEL_DATA;
 	size_t start;
 
 	/* Clear `must_reconnect` before the HELLO frame is built. If the contents of HELLO change
 	 * after this point, the flag is set again, and a new HELLO is sent. */
 	ary_mutex_lock(&sender->lock);
 	sender->must_reconnect = false;
-	*tells_loss_out = sender->has_lost_frames;
+	*tells_loss_out = is_data && sender->has_lost_frames;
 	ary_mutex_unlock(&sender->lock);
-	if (!ary_frame_begin(frame, ARY_FRAME_HELLO, &start) ||
+	if (!ary_frame_begin(frame, is_data ? ARY_FRAME_HELLO : ARY_FRAME_CONTROL_HELLO, &start) ||
 	    !ary_wire_put_text(frame, ary_bytes_of(options->names[options->self])) ||
 	    !handler->put_hello(handler->context, sender->to, frame))
 		return false;
@@ -103,7 +104,8 @@ static void close_link(struct ary_peer_sender *sender, bool is_broken)
 		lose_pending_locked(sender);
 	ary_mutex_unlock(&sender->lock);
 	ary_link_close(link);
-	handler->on_lost(handler->context, sender->to);
+	if (sender->channel == ARY_CHANNEL_DATA)
+		handler->on_lost(handler->context, sender->to);
 }
 
 static bool must_close_locked(const struct ary_peer_sender *sender) ARY_REQUIRES(&sender->lock)
@@ -230,6 +232,14 @@ uint64_t ary_peer_sender_connection(struct ary_peer_sender *sender)
 	return connection;
 }
 
+uint64_t ary_peer_sender_rtt_ms(struct ary_peer_sender *sender)
+{
+	ary_mutex_lock(&sender->lock);
+	uint64_t rtt_ms = sender->link != NULL ? ary_link_rtt_ms(sender->link) : 0;
+	ary_mutex_unlock(&sender->lock);
+	return rtt_ms;
+}
+
 void ary_peer_sender_resend_hello(struct ary_peer_sender *sender)
 {
 	ary_mutex_lock(&sender->lock);
@@ -285,9 +295,12 @@ void ary_peer_sender_check(struct ary_peer_sender *sender)
 }
 
 void ary_peer_sender_init(struct ary_peer_sender *sender, const struct ary_peers_options *options,
-			  size_t to)
+			  size_t to, enum ary_channel channel)
 {
-	*sender = (struct ary_peer_sender){.options = options, .to = to, .is_paused = true};
+	*sender = (struct ary_peer_sender){.options = options,
+					   .to = to,
+					   .channel = channel,
+					   .is_paused = true};
 	ary_mutex_init(&sender->lock);
 	ary_cond_init(&sender->changed);
 }
@@ -295,17 +308,18 @@ void ary_peer_sender_init(struct ary_peer_sender *sender, const struct ary_peers
 enum ary_status ary_peer_sender_start(struct ary_peer_sender *sender, const char *name,
 				      const struct ary_address *address, struct ary_error *err)
 {
+	bool is_paused = sender->channel == ARY_CHANNEL_CONTROL;
 	enum ary_status status = ARY_OK;
 
 	ary_mutex_lock(&sender->lock);
 	ARY_CHECK(!sender->thread.running);
 	sender->address = *address;
 	sender->has_lost_frames = false;
-	if (sender->to != sender->options->self)
+	if (!is_paused && sender->to != sender->options->self)
 		status = start_thread_locked(sender, err);
 	if (status == ARY_OK) {
 		snprintf(sender->name, sizeof(sender->name), "%s", name);
-		sender->is_paused = false;
+		sender->is_paused = is_paused;
 	}
 	ary_mutex_unlock(&sender->lock);
 	return status;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The outgoing connection to one peer, and the thread that sends on it. The thread reconnects
+/* One outgoing connection to one peer, and the thread that sends on it. The thread reconnects
  * whenever the connection breaks. A paused sender gives back its thread, socket and buffers, and
  * can then be started for another peer.
  *
@@ -13,7 +13,8 @@
 
 struct ary_peer_sender {
 	const struct ary_peers_options *options;
-	size_t to;			     /* the peer's index */
+	size_t to; /* the peer's index */
+	enum ary_channel channel;
 	char name[ARY_MEMBER_ADDRESS_BYTES]; /* empty: no peer has this index */
 	struct ary_address address;
 	struct ary_mutex lock; /* guards the fields below */
@@ -35,14 +36,14 @@ struct ary_peer_sender {
 	bool has_ended; /* the thread has finished, so joining it does not wait */
 };
 
-/* Makes SENDER the idle sender of the peer index TO. Borrows OPTIONS. */
+/* Makes SENDER the idle sender on CHANNEL to the peer index TO. Borrows OPTIONS. */
 void ary_peer_sender_init(struct ary_peer_sender *sender, const struct ary_peers_options *options,
-			  size_t to);
+			  size_t to, enum ary_channel channel);
 /* Waits for the thread, which may first send its last frames. */
 void ary_peer_sender_release(struct ary_peer_sender *sender);
 
-/* Gives the idle SENDER to the node NAME, and starts to connect, unless that is this node. After a
- * failure, SENDER is still idle. */
+/* Gives the idle SENDER to the node NAME, and starts to connect, unless that is this node. A
+ * control channel stays paused. After a failure, SENDER is still idle. */
 ARY_MUST_CHECK enum ary_status ary_peer_sender_start(struct ary_peer_sender *sender,
 						     const char *name,
 						     const struct ary_address *address,
@@ -55,10 +56,14 @@ bool ary_peer_sender_is_idle(struct ary_peer_sender *sender);
 bool ary_peer_sender_send(struct ary_peer_sender *sender, struct ary_bytes frames,
 			  struct ary_shared_frames *shared);
 
-/* These five implement the ary_peers functions of the same names; see peers.h. */
+/* As ary_peer_sender_send, for small FRAMES. If the connection is idle, the caller writes them to
+ * the socket itself, without blocking. That saves the wake-up of the connection's thread. */
 bool ary_peer_sender_send_now(struct ary_peer_sender *sender, struct ary_bytes frames);
+
+/* These five implement the ary_peers functions of the same names; see peers.h. */
 void ary_peer_sender_note_loss(struct ary_peer_sender *sender);
 uint64_t ary_peer_sender_connection(struct ary_peer_sender *sender);
+uint64_t ary_peer_sender_rtt_ms(struct ary_peer_sender *sender);
 void ary_peer_sender_resend_hello(struct ary_peer_sender *sender);
 void ary_peer_sender_pause(struct ary_peer_sender *sender, bool is_paused);
 

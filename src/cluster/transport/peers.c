@@ -2,346 +2,19 @@
 #include "cluster/transport/peers.h"
 
 #include <stdatomic.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/alloc.h"
-#include "base/diag.h"
-#include "base/number.h"
-#include "cluster/transport/peer_sender.h"
-#include "net/client_address.h"
-#include "net/poller.h"
+#include "cluster/transport/peers_private.h"
 
-enum {
-	HELLO_BYTES_MAX = ARY_FRAME_BODY_START_BYTES,
-	/* The timeout for the handshake and the first frame of an incoming connection. */
-	OPEN_TIMEOUT_MS = 2000,
-	BUSY_PAUSE_MS = 100,
-	/* The most incoming connections. Each takes a thread, even if its sender is unknown. */
-	INCOMING_MAX = 64,
-};
-
-/* An incoming connection, with its receiving thread. */
-struct incoming {
-	struct ary_peers *peers;
-	int fd; /* the socket, used only by `thread`; `link` takes it over */
-	struct ary_thread thread;
-	struct incoming *next;
-	uint64_t number;	    /* later connections have higher numbers */
-	_Atomic bool is_superseded; /* the same peer has a newer connection */
-	/* Guarded by the `lock` of `peers`: */
-	struct ary_link *link;
-	size_t from;	/* the sender's peer index; SIZE_MAX: not known yet */
-	bool has_hello; /* the `handler` of `peers` has accepted this connection's HELLO frame */
-	bool has_ended;
-};
-
-struct ary_peers {
-	struct ary_peers_options options;
-	struct ary_peer_sender outgoing[ARY_PEERS_MAX];
-	_Atomic size_t count; /* above the highest peer index that was ever in use */
-	int listen_fd;
-	struct ary_poller sockets;
-	struct ary_thread acceptor;
-	/* Serializes the handling of HELLO frames, so that the HELLO of a peer's newest connection
-	 * wins. Also keeps a peer from connecting while it is being forgotten. */
-	struct ary_mutex hello_lock;
-	struct ary_mutex lock; /* guards the rest, and changes of the names in `outgoing` */
-	struct incoming *incoming;
-	size_t incoming_count;
-	uint64_t incoming_number;
-	char stranger[ARY_MEMBER_ADDRESS_BYTES]; /* the name of the last node that was refused */
-	bool stopping;
-};
-
-/* Returns the peer index of the node NAME; SIZE_MAX if it has none. The empty NAME finds a free
- * index. */
-static size_t find_locked(const struct ary_peers *peers, const char *name)
-	ARY_REQUIRES(&peers->lock)
+size_t ary_peers_find_locked(const struct ary_peers *peers, const char *name)
 {
 	for (size_t peer = 0; peer < ARY_PEERS_MAX; peer++) {
 		if (strcmp(peers->outgoing[peer].name, name) == 0)
 			return peer;
 	}
 	return SIZE_MAX;
-}
-
-/* ---- Receiving ---- */
-
-/* Reads the HEAD of the next frame, and the START of its body. False: the connection has ended, or
- * the frame is invalid. */
-static bool read_frame(struct ary_link *link, uint32_t bytes_max, struct ary_frame_head *head,
-		       struct ary_buf *start)
-{
-	uint8_t bytes[ARY_FRAME_HEAD_BYTES];
-	struct ary_error err;
-
-	if (ary_link_receive(link, bytes, sizeof(bytes), &err) != ARY_OK)
-		return false;
-	*head = ary_frame_read_head(bytes);
-	size_t size = (size_t)ary_min_u64(head->size, ARY_FRAME_BODY_START_BYTES);
-	start->size = 0;
-	if (head->size > bytes_max || head->group != 0 || !ary_buf_reserve(start, size + 1) ||
-	    ary_link_receive(link, start->data, size, &err) != ARY_OK)
-		return false;
-	start->size = size;
-	return true;
-}
-
-/* Logs that the unknown node NAME was refused, unless the previous refusal was for the same name.
- * ERR says why the node got no peer index; NULL: the handler did not admit it. */
-static void report_stranger(struct ary_peers *peers, const char *name, const struct ary_error *err)
-{
-	char quoted[ARY_DIAG_QUOTED_BYTES];
-
-	ary_mutex_lock(&peers->lock);
-	bool is_reported = strcmp(peers->stranger, name) == 0;
-	snprintf(peers->stranger, sizeof(peers->stranger), "%s", name);
-	ary_mutex_unlock(&peers->lock);
-	if (is_reported)
-		return;
-	if (err != NULL)
-		ary_diag_failure(ARY_DIAG_WARN, "peer_refused", err);
-	else
-		ary_diag(ARY_DIAG_WARN, "stranger",
-			 "name=%s hint=\"that node is not a member; see 'aryavarth help cluster'\"",
-			 ary_diag_quote(name, quoted));
-}
-
-/* Returns the peer index of the sender of the HELLO in WIRE. An unknown sender gets one if the
- * handler admits it. SIZE_MAX: refused. */
-static size_t find_sender(struct ary_peers *peers, struct ary_wire *wire)
-{
-	const struct ary_peers_handler *handler = &peers->options.handler;
-	struct ary_bytes name = ary_wire_text(wire);
-	char text[ARY_MEMBER_ADDRESS_BYTES];
-	struct ary_error err;
-
-	if (wire->is_bad || name.size == 0 || name.size >= sizeof(text) || name.data[0] == '\0')
-		return SIZE_MAX;
-	memcpy(text, name.data, name.size);
-	text[name.size] = '\0';
-	ary_mutex_lock(&peers->lock);
-	size_t from = find_locked(peers, text);
-	ary_mutex_unlock(&peers->lock);
-	bool has_failed = from == SIZE_MAX && handler->admit(handler->context, wire->rest) &&
-			  ary_peers_add(peers, text, &from, &err) != ARY_OK;
-	if (from != SIZE_MAX && from != peers->options.self)
-		return from;
-	report_stranger(peers, text, has_failed ? &err : NULL);
-	return SIZE_MAX;
-}
-
-static bool is_current(struct incoming *incoming)
-{
-	ary_mutex_lock(&incoming->peers->lock);
-	bool is_current = !atomic_load(&incoming->is_superseded) && !incoming->peers->stopping;
-	ary_mutex_unlock(&incoming->peers->lock);
-	return is_current;
-}
-
-/* Handles BODY, the body of a HELLO frame: identifies the peer, and marks the peer's older
- * connections as superseded. Those stay open, because their last replies may still be in flight. */
-static bool handle_hello_locked(struct incoming *incoming, struct ary_bytes body)
-	ARY_REQUIRES(&incoming->peers->hello_lock)
-{
-	struct ary_peers *peers = incoming->peers;
-	const struct ary_peers_handler *handler = &peers->options.handler;
-	struct ary_wire wire = {.rest = body};
-	size_t from = find_sender(peers, &wire);
-
-	if (from == SIZE_MAX)
-		return false;
-	ary_mutex_lock(&peers->lock);
-	for (struct incoming *other = peers->incoming; other != NULL; other = other->next) {
-		if (other->from != from)
-			continue;
-		/* Of two connections from one peer, the newer one wins. That may be the other one,
-		 * whose thread was faster to handle its HELLO. */
-		if (other->number < incoming->number)
-			atomic_store(&other->is_superseded, true);
-		else
-			atomic_store(&incoming->is_superseded, true);
-	}
-	incoming->from = from;
-	ary_mutex_unlock(&peers->lock);
-	ary_peer_sender_check(&peers->outgoing[from]);
-	struct ary_frame_body rest = {.start = wire.rest};
-	bool is_newest = is_current(incoming);
-	bool goes_on = !is_newest ||
-		       handler->on_frame(handler->context, from, ARY_FRAME_HELLO, &rest);
-	ary_mutex_lock(&peers->lock);
-	incoming->has_hello = is_newest && goes_on;
-	ary_mutex_unlock(&peers->lock);
-	return goes_on;
-}
-
-static bool handle_hello(struct incoming *incoming, struct ary_bytes body)
-{
-	ary_mutex_lock(&incoming->peers->hello_lock);
-	bool goes_on = handle_hello_locked(incoming, body);
-	ary_mutex_unlock(&incoming->peers->hello_lock);
-	return goes_on;
-}
-
-/* Passes a frame to the handler. False: close the connection. */
-static bool deliver(struct incoming *incoming, enum ary_frame_kind kind,
-		    struct ary_frame_body *body)
-{
-	const struct ary_peers_handler *handler = &incoming->peers->options.handler;
-	/* The peer may reconnect right after it has sent the result of a forwarded write. */
-	bool is_result = kind == ARY_FRAME_WRITE_DONE;
-
-	body->is_superseded = is_result ? NULL : &incoming->is_superseded;
-	if ((!is_result && !is_current(incoming)) ||
-	    handler->on_frame(handler->context, incoming->from, kind, body))
-		return ary_frame_body_skip(body);
-	/* Results may follow a frame that became stale while it arrived. */
-	return body->unread_bytes == 0 && ary_frame_body_is_stale(body);
-}
-
-static void serve_link(struct incoming *incoming, struct ary_link *link)
-{
-	const struct ary_peers_handler *handler = &incoming->peers->options.handler;
-	struct ary_frame_head head;
-	struct ary_buf start = {0};
-	bool goes_on = read_frame(link, HELLO_BYTES_MAX, &head, &start);
-
-	ary_link_set_timeout(link, 0);
-	if (goes_on && head.kind == ARY_FRAME_COPY)
-		handler->serve_copy(handler->context, link, ary_buf_view(&start));
-	goes_on = goes_on && head.kind == ARY_FRAME_HELLO &&
-		  handle_hello(incoming, ary_buf_view(&start));
-	while (goes_on && read_frame(link, ARY_FRAME_BYTES_MAX, &head, &start)) {
-		struct ary_frame_body body = {ary_buf_view(&start), head.size - start.size, link,
-					      NULL};
-
-		/* The peer sends frames, so it is reachable, and waits for replies. If our outgoing
-		 * connection to it is down, reconnect at once. */
-		if (!ary_peers_is_connected(incoming->peers, incoming->from))
-			ary_peer_sender_check(&incoming->peers->outgoing[incoming->from]);
-		goes_on = deliver(incoming, (enum ary_frame_kind)head.kind, &body);
-	}
-	ary_buf_release(&start);
-	/* The connection has ended. Usually the peer has stopped, and will not answer the requests
-	 * that it got. */
-	if (incoming->from != SIZE_MAX && is_current(incoming))
-		handler->on_lost(handler->context, incoming->from);
-}
-
-static void run_receiver(void *context)
-{
-	struct incoming *incoming = context;
-	struct ary_peers *peers = incoming->peers;
-	struct ary_link *link = NULL;
-	struct ary_error err;
-	char address[ARY_CLIENT_ADDRESS_BYTES];
-
-	ary_client_address_get(incoming->fd, (struct ary_bytes){NULL, 0}, address);
-	if (ary_link_accept(incoming->fd, &peers->options.keys, OPEN_TIMEOUT_MS, &link, &err) !=
-	    ARY_OK) {
-		(void)ary_error_wrap(&err, err.status, "from %s", address);
-		/* Log an I/O error only at debug level. An unreachable node is reported once
-		 * elsewhere, and should not cause a warning for each failed connection. */
-		ary_diag_failure(err.status == ARY_IO ? ARY_DIAG_DEBUG : ARY_DIAG_WARN,
-				 "peer_refused", &err);
-		link = NULL;
-	}
-	ary_mutex_lock(&peers->lock);
-	incoming->link = link;
-	bool goes_on = link != NULL && !peers->stopping;
-	ary_mutex_unlock(&peers->lock);
-	if (goes_on)
-		serve_link(incoming, link);
-	ary_mutex_lock(&peers->lock);
-	incoming->link = NULL;
-	incoming->has_ended = true;
-	ary_mutex_unlock(&peers->lock);
-	ary_link_close(link);
-	/* The acceptor joins this thread, which frees its stack. */
-	ary_wake_signal(&peers->sockets.wake);
-}
-
-/* Frees the incoming connections that have ended. With ALL, waits for the others and frees them,
- * too. */
-static void reap(struct ary_peers *peers, bool all)
-{
-	struct incoming *ended = NULL;
-
-	ary_mutex_lock(&peers->lock);
-	for (struct incoming **at = &peers->incoming; *at != NULL;) {
-		struct incoming *incoming = *at;
-
-		if (!all && !incoming->has_ended) {
-			at = &incoming->next;
-			continue;
-		}
-		*at = incoming->next;
-		incoming->next = ended;
-		ended = incoming;
-		peers->incoming_count--;
-	}
-	ary_mutex_unlock(&peers->lock);
-	while (ended != NULL) {
-		struct incoming *incoming = ended;
-
-		ended = incoming->next;
-		ary_thread_join(&incoming->thread);
-		free(incoming);
-	}
-}
-
-static void start_receiver(struct ary_peers *peers, int fd)
-{
-	struct incoming *incoming = ARY_NEW(struct incoming);
-
-	incoming->peers = peers;
-	incoming->fd = fd;
-	incoming->from = SIZE_MAX;
-	ary_mutex_lock(&peers->lock);
-	incoming->number = ++peers->incoming_number;
-	bool takes = peers->incoming_count < INCOMING_MAX &&
-		     ary_thread_start(&incoming->thread, "peer-in", run_receiver, incoming, NULL) ==
-			     ARY_OK;
-	if (takes) {
-		incoming->next = peers->incoming;
-		peers->incoming = incoming;
-		peers->incoming_count++;
-	}
-	ary_mutex_unlock(&peers->lock);
-	if (takes)
-		return;
-	ary_net_close(fd);
-	free(incoming);
-}
-
-static void run_acceptor(void *context)
-{
-	struct ary_peers *peers = context;
-	bool goes_on = true;
-
-	while (goes_on) {
-		enum ary_status status;
-		int fd;
-
-		(void)ary_poller_wait_for(&peers->sockets, -1, peers);
-		while ((status = ary_net_accept(peers->listen_fd, &fd)) == ARY_OK)
-			start_receiver(peers, fd);
-		reap(peers, false);
-		/* Out of file descriptors. Stop polling the listener briefly, or the pending
-		 * connection would wake this thread again at once. */
-		if (status == ARY_BUSY) {
-			ary_poller_remove(&peers->sockets, peers->listen_fd);
-			do
-				(void)ary_poller_wait_for(&peers->sockets, BUSY_PAUSE_MS, peers);
-			while (!ary_poller_want(&peers->sockets, peers->listen_fd, peers,
-						ARY_WANT_READ, false));
-		}
-		ary_mutex_lock(&peers->lock);
-		goes_on = !peers->stopping;
-		ary_mutex_unlock(&peers->lock);
-	}
 }
 
 /* ---- The table of peers ---- */
@@ -356,9 +29,29 @@ bool ary_peers_send(struct ary_peers *peers, size_t to, struct ary_bytes frames)
 	return ary_peer_sender_send(&peers->outgoing[to], frames, NULL);
 }
 
-bool ary_peers_send_now(struct ary_peers *peers, size_t to, struct ary_bytes frames)
+static struct ary_peer_sender *control_sender(struct ary_peers *peers, size_t to)
 {
-	return ary_peer_sender_send_now(&peers->outgoing[to], frames);
+	return ary_peers_has_control(peers, to) ? &peers->controls[to] : &peers->outgoing[to];
+}
+
+bool ary_peers_send_control(struct ary_peers *peers, size_t to, struct ary_bytes frames)
+{
+	return ary_peer_sender_send_now(control_sender(peers, to), frames);
+}
+
+uint64_t ary_peers_rtt_ms(struct ary_peers *peers, size_t to)
+{
+	return ary_peer_sender_rtt_ms(control_sender(peers, to));
+}
+
+void ary_peers_use_control(struct ary_peers *peers, size_t peer, bool is_used)
+{
+	ary_peer_sender_pause(&peers->controls[peer], !is_used);
+}
+
+bool ary_peers_has_control(struct ary_peers *peers, size_t to)
+{
+	return ary_peer_sender_connection(&peers->controls[to]) != 0;
 }
 
 bool ary_peers_send_shared(struct ary_peers *peers, size_t to, struct ary_shared_frames *shared)
@@ -394,11 +87,14 @@ bool ary_peers_is_connected(struct ary_peers *peers, size_t to)
 void ary_peers_resend_hello(struct ary_peers *peers, size_t to)
 {
 	ary_peer_sender_resend_hello(&peers->outgoing[to]);
+	ary_peer_sender_resend_hello(&peers->controls[to]);
 }
 
 void ary_peers_pause(struct ary_peers *peers, size_t peer, bool is_paused)
 {
 	ary_peer_sender_pause(&peers->outgoing[peer], is_paused);
+	if (is_paused)
+		ary_peers_use_control(peers, peer, false);
 }
 
 const struct ary_address *ary_peers_address(const struct ary_peers *peers, size_t peer)
@@ -415,8 +111,10 @@ const char *ary_peers_name(const struct ary_peers *peers, size_t peer)
 static enum ary_status start_peer(struct ary_peers *peers, size_t peer, const char *name,
 				  const struct ary_address *address, struct ary_error *err)
 {
-	enum ary_status status = ary_peer_sender_start(&peers->outgoing[peer], name, address, err);
+	enum ary_status status = ary_peer_sender_start(&peers->controls[peer], name, address, err);
 
+	if (status == ARY_OK)
+		status = ary_peer_sender_start(&peers->outgoing[peer], name, address, err);
 	if (status == ARY_OK && peer >= ary_peers_count(peers))
 		atomic_store(&peers->count, peer + 1);
 	return status;
@@ -426,7 +124,7 @@ static enum ary_status start_peer(struct ary_peers *peers, size_t peer, const ch
 static enum ary_status add_locked(struct ary_peers *peers, const char *name, size_t *peer_out,
 				  struct ary_error *err) ARY_REQUIRES(&peers->lock)
 {
-	size_t peer = find_locked(peers, "");
+	size_t peer = ary_peers_find_locked(peers, "");
 	struct ary_address address;
 
 	if (strlen(name) >= ARY_MEMBER_ADDRESS_BYTES ||
@@ -445,7 +143,7 @@ enum ary_status ary_peers_add(struct ary_peers *peers, const char *name, size_t 
 			      struct ary_error *err)
 {
 	ary_mutex_lock(&peers->lock);
-	size_t peer = *name != '\0' ? find_locked(peers, name) : SIZE_MAX;
+	size_t peer = *name != '\0' ? ary_peers_find_locked(peers, name) : SIZE_MAX;
 	enum ary_status status = peer != SIZE_MAX ? ARY_OK : add_locked(peers, name, &peer, err);
 	ary_mutex_unlock(&peers->lock);
 	if (status == ARY_OK)
@@ -458,10 +156,9 @@ static bool has_left(struct ary_peers *peers, size_t peer)
 {
 	ary_mutex_lock(&peers->lock);
 	bool has_left = peers->outgoing[peer].name[0] != '\0' &&
-			ary_peer_sender_is_idle(&peers->outgoing[peer]);
-	for (const struct incoming *incoming = peers->incoming; incoming != NULL && has_left;
-	     incoming = incoming->next)
-		has_left = incoming->from != peer || incoming->has_ended;
+			ary_peer_sender_is_idle(&peers->outgoing[peer]) &&
+			ary_peer_sender_is_idle(&peers->controls[peer]) &&
+			!ary_peers_has_receiver_locked(peers, peer);
 	ary_mutex_unlock(&peers->lock);
 	return has_left;
 }
@@ -503,9 +200,9 @@ static enum ary_status start_threads(struct ary_peers *peers, struct ary_error *
 
 	for (size_t i = 0; status == ARY_OK && i < options->count; i++)
 		status = start_peer(peers, i, options->names[i], &options->addresses[i], err);
-	return status == ARY_OK
-		       ? ary_thread_start(&peers->acceptor, "peers", run_acceptor, peers, err)
-		       : status;
+	return status == ARY_OK ? ary_thread_start(&peers->acceptor, "peers",
+						   ary_peers_run_acceptor, peers, err)
+				: status;
 }
 
 enum ary_status ary_peers_start(const struct ary_peers_options *options, struct ary_peers **out,
@@ -516,8 +213,10 @@ enum ary_status ary_peers_start(const struct ary_peers_options *options, struct 
 	peers->options = *options;
 	ary_mutex_init(&peers->lock);
 	ary_mutex_init(&peers->hello_lock);
-	for (size_t i = 0; i < ARY_PEERS_MAX; i++)
-		ary_peer_sender_init(&peers->outgoing[i], &peers->options, i);
+	for (size_t i = 0; i < ARY_PEERS_MAX; i++) {
+		ary_peer_sender_init(&peers->outgoing[i], &peers->options, i, ARY_CHANNEL_DATA);
+		ary_peer_sender_init(&peers->controls[i], &peers->options, i, ARY_CHANNEL_CONTROL);
+	}
 	enum ary_status status = listen_to_all(peers, err);
 	if (status != ARY_OK) {
 		peers->listen_fd = -1;
@@ -539,52 +238,16 @@ enum ary_status ary_peers_start(const struct ary_peers_options *options, struct 
 	return status;
 }
 
-bool ary_peers_has_incoming(struct ary_peers *peers, size_t peer)
-{
-	bool has_incoming = false;
-
-	ary_mutex_lock(&peers->lock);
-	for (const struct incoming *incoming = peers->incoming; incoming != NULL && !has_incoming;
-	     incoming = incoming->next)
-		has_incoming = incoming->from == peer && incoming->link != NULL &&
-			       incoming->has_hello && !atomic_load(&incoming->is_superseded);
-	ary_mutex_unlock(&peers->lock);
-	return has_incoming;
-}
-
-void ary_peers_abort_copies(struct ary_peers *peers)
-{
-	ary_mutex_lock(&peers->lock);
-	/* Break each connection whose peer index `from` is unset: a connection that copies the
-	 * store sends no HELLO. This also breaks a connection whose HELLO has not arrived yet, but
-	 * that peer will reconnect. */
-	for (struct incoming *incoming = peers->incoming; incoming != NULL;
-	     incoming = incoming->next) {
-		if (incoming->link != NULL && incoming->from == SIZE_MAX)
-			ary_link_shutdown(incoming->link);
-	}
-	ary_mutex_unlock(&peers->lock);
-}
-
 void ary_peers_stop(struct ary_peers *peers)
 {
 	if (peers == NULL)
 		return;
-	ary_mutex_lock(&peers->lock);
-	peers->stopping = true;
-	for (struct incoming *incoming = peers->incoming; incoming != NULL;
-	     incoming = incoming->next) {
-		if (incoming->link != NULL)
-			ary_link_shutdown(incoming->link);
-	}
-	ary_mutex_unlock(&peers->lock);
-	if (peers->acceptor.running)
-		ary_wake_signal(&peers->sockets.wake);
-	ary_thread_join(&peers->acceptor);
 	/* The receiving threads queue replies, so stop them before the senders. */
-	reap(peers, true);
-	for (size_t i = 0; i < ARY_PEERS_MAX; i++)
+	ary_peers_stop_receiving(peers);
+	for (size_t i = 0; i < ARY_PEERS_MAX; i++) {
+		ary_peer_sender_release(&peers->controls[i]);
 		ary_peer_sender_release(&peers->outgoing[i]);
+	}
 	if (peers->sockets.fd >= 0)
 		ary_poller_release(&peers->sockets);
 	ary_net_close(peers->listen_fd);

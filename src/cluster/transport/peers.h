@@ -4,6 +4,12 @@
  * on those that its peers have opened. So each connection is one-way, and has its own thread at
  * both ends. A broken connection is reopened.
  *
+ * A node has two connections, or *channels*, to each peer, so that bulk data cannot delay liveness:
+ * - The data channel has entries, forwarded writes, and all that must stay in order with them.
+ * - The control channel has small frames that may be lost or reordered: pings, acknowledgements,
+ *   votes and ReadIndex. Without it, as with an earlier version, they take the data channel.
+ * Below, "the connection" is the data channel.
+ *
  * Invariants:
  * - Frames on one connection arrive in order. Frames can be lost when a connection breaks, and the
  *   transport never resends them.
@@ -85,9 +91,21 @@ void ary_peers_stop(struct ary_peers *peers);
  * there is no connection, or the queue is full. */
 bool ary_peers_send(struct ary_peers *peers, size_t to, struct ary_bytes frames);
 
-/* As ary_peers_send, for small FRAMES. If the connection is idle, the caller writes them to the
- * socket itself, without blocking. That saves the wake-up of the connection's thread. */
-bool ary_peers_send_now(struct ary_peers *peers, size_t to, struct ary_bytes frames);
+/* As ary_peers_send, for small FRAMES, on the control channel if that is connected. */
+bool ary_peers_send_control(struct ary_peers *peers, size_t to, struct ary_bytes frames);
+
+/* Opens or closes the control channel to PEER, which must not be this node. Threads: the one that
+ * adds and pauses peers. */
+void ary_peers_use_control(struct ary_peers *peers, size_t peer, bool is_used);
+
+/* Whether the control channel to peer TO is connected. */
+bool ary_peers_has_control(struct ary_peers *peers, size_t to);
+
+/* Returns the round-trip time to peer TO, including the queues on the way. 0: not connected. */
+uint64_t ary_peers_rtt_ms(struct ary_peers *peers, size_t to);
+
+/* Returns how many bytes PEER has sent on its current data channel, unfinished frames included. */
+uint64_t ary_peers_received_bytes(struct ary_peers *peers, size_t peer);
 
 /* As ary_peers_send, but takes a reference to SHARED instead of copying large frames. */
 bool ary_peers_send_shared(struct ary_peers *peers, size_t to, struct ary_shared_frames *shared);
@@ -110,8 +128,8 @@ const char *ary_peers_name(const struct ary_peers *peers, size_t peer);
 ARY_MUST_CHECK enum ary_status ary_peers_add(struct ary_peers *peers, const char *name,
 					     size_t *peer_out, struct ary_error *err);
 
-/* With IS_PAUSED, closes the outgoing connection to PEER and ends its thread; without it, resumes.
- * PEER can still connect to this node, and must not be this node. */
+/* With IS_PAUSED, closes both channels to PEER and ends their threads. Without it, resumes the data
+ * channel. PEER can still connect to this node, and must not be this node. */
 void ary_peers_pause(struct ary_peers *peers, size_t peer, bool is_paused);
 
 /* If PEER is paused and all its connections have ended, calls `on_forget` and frees the index.

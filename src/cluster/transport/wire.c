@@ -102,7 +102,15 @@ struct ary_bytes ary_wire_text(struct ary_wire *wire)
 
 /* ---- Raft messages ---- */
 
-enum { FLAG_GRANTED = 1, FLAG_PRE_VOTE = 2, FLAG_TRANSFER = 4, FLAG_FULL = 8 };
+enum {
+	FLAG_GRANTED = 1,
+	FLAG_PRE_VOTE = 2,
+	FLAG_TRANSFER = 4,
+	FLAG_FULL = 8,
+	FLAG_PING = 16,
+	FLAG_SENDS_ENTRIES = 32,
+	FLAG_HOLDS_WRITES = 64,
+};
 
 /* How many numbers a Raft message has. list_numbers defines their order on the wire. */
 enum { NUMBERS = 12 };
@@ -112,7 +120,10 @@ static void list_numbers(const struct ary_raft_message *message, uint64_t out[NU
 	const uint64_t flags = (message->is_granted ? FLAG_GRANTED : 0) |
 			       (message->is_pre_vote ? FLAG_PRE_VOTE : 0) |
 			       (message->is_transfer ? FLAG_TRANSFER : 0) |
-			       (message->is_full ? FLAG_FULL : 0);
+			       (message->is_full ? FLAG_FULL : 0) |
+			       (message->is_ping ? FLAG_PING : 0) |
+			       (message->sends_entries ? FLAG_SENDS_ENTRIES : 0) |
+			       (message->holds_writes ? FLAG_HOLDS_WRITES : 0);
 	const uint64_t numbers[NUMBERS] = {
 		(uint64_t)message->kind,
 		message->term,
@@ -177,6 +188,9 @@ bool ary_wire_read_message(struct ary_bytes body, struct ary_raft_message *out,
 		.is_pre_vote = (numbers[10] & FLAG_PRE_VOTE) != 0,
 		.is_transfer = (numbers[10] & FLAG_TRANSFER) != 0,
 		.is_full = (numbers[10] & FLAG_FULL) != 0,
+		.is_ping = (numbers[10] & FLAG_PING) != 0,
+		.sends_entries = (numbers[10] & FLAG_SENDS_ENTRIES) != 0,
+		.holds_writes = (numbers[10] & FLAG_HOLDS_WRITES) != 0,
 		.time_ms = numbers[11],
 	};
 	*lines_out = wire.rest;

@@ -45,7 +45,11 @@ enum ary_frame_kind {
 	ARY_FRAME_COPY_HELD,
 	ARY_FRAME_COPY_CONFIRMED,
 	ARY_FRAME_COPY_PROGRESS, /* to all peers: how much of a store the sender has copied */
+	ARY_FRAME_CONTROL_HELLO, /* as HELLO, for a control channel */
 };
+
+/* The two connections from a node to a peer; see peers.h. */
+enum ary_channel { ARY_CHANNEL_DATA, ARY_CHANNEL_CONTROL, ARY_CHANNELS };
 
 enum {
 	ARY_FRAME_HEAD_BYTES = 8,

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "store/core/replicator.h"
 
+#include "base/number.h"
 #include "store/core/state.h"
 
 uint64_t ary_replicator_term_of(const struct ary_term_run *terms, size_t count, uint64_t seq)
@@ -48,6 +49,12 @@ void ary_replicator_wake(struct ary_store *store)
 	store->queue.replicator_due = true;
 	ary_cond_signal(&store->queue.work);
 	ary_mutex_unlock(&store->queue.lock);
+}
+
+void ary_replicator_run_by(struct ary_store *store, uint64_t due_ms)
+{
+	uint64_t *due_ns = &store->committer.replicator_due_ns;
+	*due_ns = ary_min_u64(*due_ns, due_ms * UINT64_C(1000000));
 }
 
 void ary_replicator_report_damage(struct ary_store *store, const struct ary_error *err)

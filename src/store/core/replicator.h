@@ -117,6 +117,10 @@ ARY_MUST_CHECK enum ary_status ary_replicator_check_leader(const struct ary_stor
 /* Makes the commit thread call the replicator's `run` callback soon. Threads: any. */
 void ary_replicator_wake(struct ary_store *store);
 
+/* Makes the commit thread call `run` at the monotonic time DUE_MS, or earlier. For use inside
+ * `wait_for_quorum`. */
+void ary_replicator_run_by(struct ary_store *store, uint64_t due_ms);
+
 /* Reports that a damaged line was read; ERR (may be NULL) describes it. Tells the replicator,
  * because another node may have an intact copy. Disables the file SNAPSHOT, so that the next open
  * reads all segments and finds the damage too.
@@ -128,7 +132,7 @@ void ary_replicator_report_damage(struct ary_store *store, const struct ary_erro
 void ary_replicator_fail(struct ary_store *store, const struct ary_error *err);
 
 /* Blocks until ary_replicator_wake is called, for at most TIMEOUT_MS. For use inside the
- * replicator's callback `wait_for_quorum`. */
+ * replicator's callbacks `run` and `wait_for_quorum`. */
 void ary_replicator_wait(struct ary_store *store, uint64_t timeout_ms);
 
 #endif

@@ -10,11 +10,12 @@
 # shellcheck source=tests/lib/cluster.sh
 . "$(dirname "$0")/../../lib/cluster.sh"
 
-# has_peers PID COUNT: the process has COUNT threads that send to peers, and COUNT that receive.
+# has_peers PID COUNT: the process has the threads for COUNT peers: two send, and two receive.
 has_peers() {
 	# A thread may end before its name is read.
 	cat /proc/"$1"/task/*/comm >"$work/threads" 2>/dev/null || :
-	[ "$(count peer-out "$work/threads") $(count peer-in "$work/threads")" = "$2 $2" ]
+	[ "$(count peer-out "$work/threads")" = $((2 * $2)) ] &&
+		[ "$(count peer-in "$work/threads")" = $((2 * $2)) ]
 }
 
 sockets() {

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a write that a leader has refused is retried, but neither for ever nor on a node that
  * has failed. A leader of an older version gets no write that it cannot decode. A follower keeps to
- * the leader's window. */
+ * the leader's window, and waits for a leader that makes progress. */
 /* Tier: tsan */
 #include "cluster/forward.h"
 
 #include <stdio.h>
 
 #include "cluster/cluster_private.h"
-#include "cluster/write_codec.h"
+#include "cluster/transport/write_codec.h"
 #include "lib/sim/fault_env.h"
 #include "lib/test.h"
 #include "lib/tmpdir.h"
@@ -169,6 +169,40 @@ TEST(writes_wait_for_the_window)
 	answer_last(0);
 	assert_int_equal(ary_forwards_count(&cluster->forwards), WRITES);
 	ary_forwards_peer_lost(&cluster->forwards, 1);
+	atomic_store(&cluster->is_broken, true);
+	ary_membership_abort_all(&cluster->membership);
+	ary_net_close(fd);
+}
+
+static void pass_seconds(uint64_t seconds)
+{
+	fault_env_pass_time(faults, seconds * 1000000000);
+	ary_forwards_tick(&cluster->forwards, ary_cluster_now_ms(cluster));
+}
+
+static void set_leader(uint64_t id)
+{
+	ary_mutex_lock(&cluster->lock);
+	cluster->view.leader = id;
+	ary_mutex_unlock(&cluster->lock);
+	ary_forwards_leader_changed(&cluster->forwards);
+}
+
+TEST(a_write_times_out_only_without_progress)
+{
+	struct ary_write write = {.op = ARY_WRITE_SET, .done = count_answer};
+	int fd = follow_silent_leader();
+
+	ary_forwards_propose(&cluster->forwards, &write);
+	set_leader(0);
+	set_leader(7);
+	for (uint64_t seconds = 0; seconds <= ELECTION_MS / 1000; seconds++) {
+		pass_seconds(1);
+		ary_forwards_note_progress(&cluster->forwards);
+	}
+	assert_int_equal(answers, 0);
+	pass_seconds(10);
+	assert_int_equal(write.status, ARY_UNCERTAIN);
 	atomic_store(&cluster->is_broken, true);
 	ary_membership_abort_all(&cluster->membership);
 	ary_net_close(fd);

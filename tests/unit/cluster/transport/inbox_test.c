@@ -185,13 +185,13 @@ static uint64_t limit_memory(void)
 TEST(entries_fit_within_the_cap_or_alone)
 {
 	put(make(4, 1, 3));
-	assert_true(ary_inbox_has_room(&inbox, LARGE_BYTES));
+	assert_true(ary_inbox_wait_for_room(&inbox, LARGE_BYTES, 1));
 	uint64_t left = limit_memory() - strlen("5\n");
 	struct ary_inbound_message *taken = ary_inbox_take(&inbox);
-	assert_true(ary_inbox_has_room(&inbox, left));
-	assert_false(ary_inbox_has_room(&inbox, left + 1));
+	assert_true(ary_inbox_wait_for_room(&inbox, left, 1));
+	assert_false(ary_inbox_wait_for_room(&inbox, left + 1, 1));
 	ary_inbox_finish(&inbox, taken);
-	assert_true(ary_inbox_has_room(&inbox, LARGE_BYTES));
+	assert_true(ary_inbox_wait_for_room(&inbox, LARGE_BYTES, 1));
 }
 
 static void finish_first(void *context)
@@ -216,15 +216,37 @@ TEST(a_receiver_waits_unless_the_inbox_is_stalled)
 	ary_thread_join(&thread);
 }
 
-TEST(a_placeholder_is_handled_after_earlier_entries)
+TEST(pings_do_not_split_entries_and_keep_their_flags)
 {
-	struct ary_inbound_message *heartbeat = make(5, 0, 5);
+	struct ary_inbound_message *pings[] = {make(3, 0, 3), make(3, 0, 3)};
 
-	heartbeat->is_placeholder = true;
-	put(make(4, 1, 3));
-	put(heartbeat);
-	expect(4, "5\n", 3);
-	expect(5, "", 5);
+	pings[0]->message.is_ping = pings[0]->message.holds_writes = true;
+	pings[1]->message.is_ping = pings[1]->message.sends_entries = true;
+	pings[0]->message.time_ms = 9;
+	pings[1]->message.time_ms = 8;
+	for (uint64_t i = 0; i < 2; i++) {
+		put(pings[i]);
+		put(make(4 + i, 1, 3));
+	}
+	struct ary_inbound_message *all = ary_inbox_take(&inbox);
+	assert_int_equal(all->message.count, 2);
+	assert_int_equal(all->message.time_ms, 8);
+	assert_true(all->message.holds_writes && all->message.sends_entries);
+	assert_false(all->message.is_ping);
+	ary_inbox_finish(&inbox, all);
+}
+
+TEST(a_ping_neither_swallows_a_commit_hint_nor_vouches_for_it)
+{
+	struct ary_inbound_message *hint = make(9, 0, 9);
+
+	hint->is_commit_hint = true;
+	put(make(3, 0, 3));
+	put(hint);
+	put(make(4, 0, 4));
+	expect(3, "", 3);
+	expect(9, "", 9);
+	expect(4, "", 4);
 }
 
 TEST(heartbeats_do_not_pile_up)

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a node receives every frame of a peer whole, up to the size limit of frames. Replies
  * survive if a connection is renewed, and a node hears of those that are lost. Other frames that
- * the new connection overtakes are dropped. The index of a peer that has left is reused. */
+ * the new connection overtakes are dropped. The index of a peer that has left is reused. Control
+ * frames do not wait behind data. */
 /* Tier: tsan */
 #include <stdatomic.h>
 #include <stdio.h>
@@ -85,7 +86,8 @@ static bool take(void *context, size_t from, enum ary_frame_kind kind, struct ar
 		atomic_fetch_add(&node->losses, 1);
 	if (kind == ARY_FRAME_WRITE_DONE)
 		atomic_fetch_add(&node->replies, 1);
-	while (kind != ARY_FRAME_HELLO && atomic_load(&node->stage) == STAGE_PAUSES)
+	while (kind != ARY_FRAME_HELLO && body->channel == ARY_CHANNEL_DATA &&
+	       atomic_load(&node->stage) == STAGE_PAUSES)
 		ary_thread_sleep(PAUSE_MS);
 	if (kind != ARY_FRAME_HELLO && atomic_load(&node->stage) == STAGE_ASKED)
 		reply_late(node, from);
@@ -201,6 +203,28 @@ TEST(frames_of_any_size_arrive)
 		ary_peers_stop(nodes[i].peers);
 }
 
+TEST(control_frames_overtake_a_blocked_data_channel)
+{
+	struct node nodes[NODES] = {{.stage = STAGE_NONE}, {.stage = STAGE_PAUSES}};
+	struct ary_buf ping = make_frame(ARY_FRAME_RAFT, 7);
+
+	start_both(nodes);
+	ary_peers_use_control(nodes[0].peers, 1, true);
+	while (!ary_peers_has_control(nodes[0].peers, 1))
+		ary_thread_sleep(PAUSE_MS);
+	send_frame(nodes, 100);
+	uint64_t data_bytes = ary_peers_received_bytes(nodes[1].peers, 0);
+	assert_true(data_bytes > 100);
+	assert_true(ary_peers_send_control(nodes[0].peers, 1, ary_buf_view(&ping)));
+	wait_for(&nodes[1].bytes, 7);
+	assert_int_equal(ary_peers_received_bytes(nodes[1].peers, 0), data_bytes);
+	atomic_store(&nodes[1].stage, STAGE_NONE);
+	send_frame(nodes, 200);
+	ary_buf_release(&ping);
+	for (size_t i = 0; i < NODES; i++)
+		ary_peers_stop(nodes[i].peers);
+}
+
 /* No frame may overtake one that is queued, or that the thread of the connection is sending. */
 TEST(frames_that_are_sent_at_once_keep_their_order)
 {
@@ -211,7 +235,7 @@ TEST(frames_that_are_sent_at_once_keep_their_order)
 	for (size_t size = 1; size <= FRAMES; size++) {
 		struct ary_buf frame = make_frame(ARY_FRAME_RAFT, size);
 
-		assert_true((size % QUEUED_ONE_IN == 0 ? ary_peers_send : ary_peers_send_now)(
+		assert_true((size % QUEUED_ONE_IN == 0 ? ary_peers_send : ary_peers_send_control)(
 			nodes[0].peers, 1, ary_buf_view(&frame)));
 		ary_buf_release(&frame);
 	}

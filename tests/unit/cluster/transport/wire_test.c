@@ -30,6 +30,9 @@ static const struct ary_raft_message full_message = {
 	.is_granted = true,
 	.is_transfer = true,
 	.is_full = true,
+	.is_ping = true,
+	.sends_entries = true,
+	.holds_writes = true,
 };
 
 TEST(frames_have_the_documented_bytes)
@@ -73,6 +76,9 @@ static void assert_same(const struct ary_raft_message *a, const struct ary_raft_
 	assert_int_equal(a->is_pre_vote, b->is_pre_vote);
 	assert_int_equal(a->is_transfer, b->is_transfer);
 	assert_int_equal(a->is_full, b->is_full);
+	assert_int_equal(a->is_ping, b->is_ping);
+	assert_int_equal(a->sends_entries, b->sends_entries);
+	assert_int_equal(a->holds_writes, b->holds_writes);
 	assert_int_equal(a->terms, b->terms);
 	assert_int_equal(a->members, b->members);
 }

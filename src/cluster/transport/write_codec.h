@@ -2,8 +2,8 @@
 /* The wire encoding of forwarded writes and their results.
  *
  * Threads: any. Limits: ARY_BATCH_WRITES_MAX writes. */
-#ifndef ARY_CLUSTER_WRITE_CODEC_H
-#define ARY_CLUSTER_WRITE_CODEC_H
+#ifndef ARY_CLUSTER_TRANSPORT_WRITE_CODEC_H
+#define ARY_CLUSTER_TRANSPORT_WRITE_CODEC_H
 
 #include "cluster/membership.h"
 #include "cluster/transport/wire.h"

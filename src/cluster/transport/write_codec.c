@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "cluster/write_codec.h"
+#include "cluster/transport/write_codec.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -8,7 +8,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "cluster/write_codec.h"
+#include "cluster/transport/write_codec.h"
 #include "lib/settings.h"
 #include "lib/sim/crash.h"
 #include "lib/test.h"
