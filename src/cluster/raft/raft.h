@@ -23,7 +23,61 @@
  * - A leader appends a new group or configuration only when its whole log is committed.
  *
  * Threads: one. Memory: up to 32 bytes for each term and each Jump, until ary_raft_trim passes it.
- * During ary_raft_start, 40 bytes for each uncommitted entry. */
+ * During ary_raft_start, 40 bytes for each uncommitted entry.
+ *
+ * ---- Corrections of libraft 0.22.1 ----
+ * Each item says what libraft does, then [where we correct it; the test]. To judge another version,
+ * remove a correction and run its test. A function without a file is in raft.c. The tests are under
+ * tests/unit/cluster/, and the scripts in tests/cluster/cli/.
+ *
+ * In elections, libraft
+ * - refuses a stale pre-vote without telling the higher term. [send_all; term_test]
+ * - lets a late vote result raise a follower's term. [receive; term_test]
+ * - lets no standby vote, although it may have been promoted. [standby_vote.h; term_test]
+ * - forgets a silent leader only on becoming a candidate. [leader_timeout.h; term_test]
+ * - still reports a leader on a removed node. [cluster/view.c; driver_test]
+ * - draws a new random timeout even if the same election timeout is set again.
+ *   [ary_raft_set_election_ms; corrections_test]
+ * - lets a restarted sole voter lead in its old term. [raft_start.c; corrections_test]
+ * - appends no no-op entry if the new leader is the sole voter, or its whole log is committed.
+ *   [ary_raft_run_steps; term_test]
+ * - may send a heartbeat before the no-op entry exists. [cluster/divergence.c; driver_test]
+ * - may send TimeoutNow to a voter that still lacks entries.
+ *   [ary_raft_transfer_leadership; corrections_test]
+ *
+ * On a leader, libraft
+ * - resends all entries in flight if a follower has not answered within a heartbeat.
+ *   [cluster/transport/pipeline.h; pipeline_test]
+ * - holds back new entries for such a follower until the next heartbeat.
+ *   [ary_cluster_send_group in cluster/replication.c; no_waits.sh, in most runs]
+ * - sends a new commit index only with the next entries or heartbeat.
+ *   [ary_cluster_send_commit in cluster/replication.c; no_waits.sh]
+ * - stops sending entries if a follower rejects acknowledged ones. [limit_rejection; term_test]
+ * - never lowers a match index, even if the follower's disk was rolled back.
+ *   [restore_lost_entries in cluster/replication.c; rollback_follower.sh]
+ * - ignores a follower's rejections if a trim has outdated its InstallSnapshot, until that message
+ *   times out. [raft_start.c; corrections_test]
+ *
+ * On a follower, libraft
+ * - answers a stale leader with an uninitialized last index. [translate_result; term_test]
+ * - sends the leader back by only one entry after a conflict. [translate_result; term_test]
+ * - rejects an AppendEntries that begins among trimmed entries. [adapt; trail_test]
+ * - may lower the commit index to the end of an AppendEntries. [adapt; corrections_test]
+ * - reports no commit index in its results. [send_all; corrections_test]
+ *
+ * In membership changes, libraft
+ * - gives a configuration entry the index of the first new entry of its message.
+ *   [store/raftlog/read.c; driver_test] [cluster/transport/inbox.c; inbox_test]
+ * - rolls back two changes if the second is truncated, and its message had committed the first.
+ *   [ary_raft_receive; corrections_test]
+ * - tracks progress by position in the member list, so one change cannot replace a member.
+ *   [cluster/membership.c; replace.sh]
+ *
+ * In memory, libraft
+ * - counts entries in 32 bits. [apply_committed; trail_test]
+ * - needs an array of all entries at its start. [trail.h; trail_test]
+ * - frees some blocks twice if an allocation fails. [raft_memory.h; raft_memory_test]
+ * - frees an entry's batch only after some events. [raft_memory.h; raft_memory_test] */
 #ifndef ARY_CLUSTER_RAFT_RAFT_H
 #define ARY_CLUSTER_RAFT_RAFT_H
 

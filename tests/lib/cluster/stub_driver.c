@@ -16,9 +16,12 @@ static enum ary_status store_vote(void *context, uint64_t term, uint64_t vote,
 
 static enum ary_status cut(void *context, uint64_t seq, struct ary_error *err)
 {
-	(void)context;
+	struct stub_node *node = context;
+
 	(void)err;
-	fail_msg("a record was cut off: %llu", (unsigned long long)seq);
+	if (!node->may_truncate)
+		fail_msg("a record was cut off: %llu", (unsigned long long)seq);
+	node->last = seq - 1;
 	return ARY_OK;
 }
 
@@ -100,7 +103,8 @@ struct ary_members stub_driver_three_voters(void)
 struct ary_raft *stub_driver_start(struct stub_node *node, enum ary_member_role role)
 {
 	static const struct ary_term_run run = {.first = 1, .term = 1};
-	struct ary_members members = stub_driver_three_voters();
+	struct ary_members members = node->members != NULL ? *node->members
+							   : stub_driver_three_voters();
 	const struct ary_raft_driver owner = {
 		.context = node,
 		.store_vote = store_vote,

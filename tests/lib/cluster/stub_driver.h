@@ -11,7 +11,9 @@ enum { STUB_SELF = 1, STUB_OTHER = 2, STUB_ELECTION_MS = 1000 };
 
 /* What Raft has last told the node to store, or to send to STUB_OTHER. */
 struct stub_node {
-	uint64_t trail_max; /* set by the test: see struct ary_raft_options */
+	uint64_t trail_max;		   /* set by the test: see struct ary_raft_options */
+	const struct ary_members *members; /* set by the test; NULL: three voters */
+	bool may_truncate;		   /* set by the test; false: a truncation fails the test */
 	uint64_t term;
 	uint64_t last;
 	uint64_t committed;
