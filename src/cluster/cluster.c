@@ -295,6 +295,7 @@ static bool handle_whole_frame(struct ary_cluster *cluster, size_t from, enum ar
 	case ARY_FRAME_UPLOAD_END:
 		return ary_forwards_handle_upload_end(&cluster->forwards, from, body);
 	case ARY_FRAME_CLOCK:
+		ary_forwards_note_alive(&cluster->forwards, from);
 		return ary_clock_skew_handle_probe(cluster, from, body);
 	case ARY_FRAME_CLOCK_DONE:
 		return ary_clock_skew_handle_reply(cluster, from, body);

@@ -438,6 +438,25 @@ void ary_forwards_note_progress(struct ary_forwards *forwards)
 	ary_mutex_unlock(&forwards->lock);
 }
 
+/* Returns until when a former leader may stay silent. */
+static uint64_t former_deadline_ms(const struct ary_forwards *forwards)
+{
+	return now_ms(forwards) + atomic_load(&forwards->cluster->election_ms);
+}
+
+void ary_forwards_note_alive(struct ary_forwards *forwards, size_t peer)
+{
+	uint64_t soon_ms = former_deadline_ms(forwards);
+
+	ary_mutex_lock(&forwards->lock);
+	for (struct ary_forward *forward = TAILQ_FIRST(&forwards->sent); forward != NULL;
+	     forward = TAILQ_NEXT(forward, link)) {
+		if (forward->to == peer)
+			forward->deadline_ms = ary_max_u64(forward->deadline_ms, soon_ms);
+	}
+	ary_mutex_unlock(&forwards->lock);
+}
+
 void ary_forwards_peer_lost(struct ary_forwards *forwards, size_t peer)
 {
 	fail_sent(forwards, peer, 0);
@@ -472,7 +491,7 @@ static void expire_waiting(struct ary_forwards *forwards, uint64_t now_ms)
 
 void ary_forwards_leader_changed(struct ary_forwards *forwards)
 {
-	uint64_t soon_ms = now_ms(forwards) + atomic_load(&forwards->cluster->election_ms);
+	uint64_t soon_ms = former_deadline_ms(forwards);
 	struct ary_view view;
 
 	ary_cluster_view(forwards->cluster, &view);

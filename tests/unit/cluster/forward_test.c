@@ -138,6 +138,13 @@ static int follow_silent_leader(void)
 	return fd;
 }
 
+static void leave_silent_leader(int fd)
+{
+	atomic_store(&cluster->is_broken, true);
+	ary_membership_abort_all(&cluster->membership);
+	ary_net_close(fd);
+}
+
 /* Answers the last write that was sent with BUSY. WINDOW_BYTES 0: as an earlier version does. */
 static void answer_last(uint64_t window_bytes)
 {
@@ -169,9 +176,7 @@ TEST(writes_wait_for_the_window)
 	answer_last(0);
 	assert_int_equal(ary_forwards_count(&cluster->forwards), WRITES);
 	ary_forwards_peer_lost(&cluster->forwards, 1);
-	atomic_store(&cluster->is_broken, true);
-	ary_membership_abort_all(&cluster->membership);
-	ary_net_close(fd);
+	leave_silent_leader(fd);
 }
 
 static void pass_seconds(uint64_t seconds)
@@ -203,7 +208,24 @@ TEST(a_write_times_out_only_without_progress)
 	assert_int_equal(answers, 0);
 	pass_seconds(10);
 	assert_int_equal(write.status, ARY_UNCERTAIN);
-	atomic_store(&cluster->is_broken, true);
-	ary_membership_abort_all(&cluster->membership);
-	ary_net_close(fd);
+	leave_silent_leader(fd);
+}
+
+TEST(a_write_waits_for_a_former_leader_that_is_alive)
+{
+	struct ary_write write = {.op = ARY_WRITE_SET, .done = count_answer};
+	int fd = follow_silent_leader();
+
+	fault_env_hold_clock(faults, true);
+	atomic_store(&cluster->election_ms, 2000);
+	ary_forwards_propose(&cluster->forwards, &write);
+	set_leader(0);
+	for (int i = 0; i < 5; i++) {
+		pass_seconds(1);
+		ary_forwards_note_alive(&cluster->forwards, 1);
+	}
+	assert_int_equal(answers, 0);
+	pass_seconds(2);
+	assert_int_equal(write.status, ARY_UNCERTAIN);
+	leave_silent_leader(fd);
 }
