@@ -276,8 +276,8 @@ static bool handle_raft_message(struct ary_cluster *cluster, size_t from,
 	return is_skipped;
 }
 
-static bool handle_whole_frame(struct ary_cluster *cluster, size_t from, enum ary_frame_kind kind,
-			       struct ary_bytes body)
+static bool handle_whole_frame(struct ary_cluster *cluster, size_t from, enum ary_channel channel,
+			       enum ary_frame_kind kind, struct ary_bytes body)
 {
 	switch (kind) {
 	case ARY_FRAME_CONFIRM_TERM:
@@ -289,7 +289,7 @@ static bool handle_whole_frame(struct ary_cluster *cluster, size_t from, enum ar
 	case ARY_FRAME_READ_INDEX_DONE:
 		return ary_read_index_handle_reply(&cluster->read_index, from, body);
 	case ARY_FRAME_WRITE_DONE:
-		return ary_forwards_handle_result(&cluster->forwards, from, body);
+		return ary_forwards_handle_result(&cluster->forwards, from, channel, body);
 	case ARY_FRAME_PROGRESS:
 		return ary_cluster_handle_progress(cluster, from, body);
 	case ARY_FRAME_UPLOAD_END:
@@ -363,9 +363,9 @@ static bool handle_frame(void *context, size_t from, enum ary_frame_kind kind,
 	if (kind == ARY_FRAME_WRITE)
 		return ary_forwards_handle_write(&cluster->forwards, from, body);
 	if (body->unread_bytes == 0)
-		return handle_whole_frame(cluster, from, kind, body->start);
+		return handle_whole_frame(cluster, from, body->channel, kind, body->start);
 	bool is_good = ary_frame_body_read(body, &whole) &&
-		       handle_whole_frame(cluster, from, kind, ary_buf_view(&whole));
+		       handle_whole_frame(cluster, from, body->channel, kind, ary_buf_view(&whole));
 	ary_buf_release(&whole);
 	return is_good;
 }

@@ -158,6 +158,8 @@ struct ary_cluster {
 	_Atomic uint64_t stored_term;
 	/* The term of the last AppendEntries that has arrived, even if Raft has not seen it yet. */
 	_Atomic uint64_t heard_term;
+	/* For other threads: the `bytes` of each pipeline, as of its last send. */
+	_Atomic uint64_t inflight_bytes[ARY_PEERS_MAX];
 	/* Raised before the log is truncated or closed; see struct ary_shared_frames. */
 	_Atomic uint64_t log_generation;
 	_Atomic(struct ary_store *) store; /* NULL: not open */

@@ -133,14 +133,19 @@ static void fail_unavailable(struct ary_forward *forward)
 	fail(forward, ARY_NOT_LEADER, ary_cluster_unavailable_reason(forward->forwards->cluster));
 }
 
-/* Queues FORWARD, which has stored nothing, for the next leader.
- * The writes of an upload, and writes with `is_bounded` (such as an import's), fail with BUSY
- * instead. Their client may have sent later writes, which a retry would reorder. */
+/* Whether WRITE is one of a series, an upload or an import, whose later writes may be under way. */
+static bool is_ordered(const struct ary_write *write)
+{
+	return write->upload != NULL || write->is_bounded;
+}
+
+/* Queues FORWARD, which has stored nothing, for the next leader. An ordered write fails with BUSY
+ * instead, because a retry would reorder it. */
 static void retry(struct ary_forward *forward)
 {
 	struct ary_forwards *forwards = forward->forwards;
 
-	if (forward->write->upload != NULL || forward->write->is_bounded) {
+	if (is_ordered(forward->write)) {
 		fail(forward, ARY_BUSY, "the leader has changed; nothing was stored");
 		return;
 	}
@@ -519,7 +524,8 @@ static bool is_refusal(enum ary_status status)
 	       status == ARY_READ_ONLY;
 }
 
-bool ary_forwards_handle_result(struct ary_forwards *forwards, size_t peer, struct ary_bytes body)
+bool ary_forwards_handle_result(struct ary_forwards *forwards, size_t peer,
+				enum ary_channel channel, struct ary_bytes body)
 {
 	struct ary_wire wire = {.rest = body};
 	uint64_t id = ary_wire_number(&wire);
@@ -528,6 +534,8 @@ bool ary_forwards_handle_result(struct ary_forwards *forwards, size_t peer, stru
 	struct ary_forward *forward = TAILQ_FIRST(&forwards->sent);
 	while (forward != NULL && (forward->id != id || forward->to != peer))
 		forward = TAILQ_NEXT(forward, link);
+	if (forward != NULL && channel == ARY_CHANNEL_CONTROL && is_ordered(forward->write))
+		forward = NULL;
 	bool was_probe = id == forwards->probe_id;
 	if (forward != NULL)
 		take_sent_locked(forwards, forward);
@@ -547,7 +555,7 @@ bool ary_forwards_handle_result(struct ary_forwards *forwards, size_t peer, stru
 	if (waits_again)
 		TAILQ_INSERT_HEAD(&forwards->waiting, forward, link);
 	ary_mutex_unlock(&forwards->lock);
-	/* FORWARD is NULL if the write has timed out already. */
+	/* FORWARD is NULL if the write has ended already, or waits for the data channel. */
 	if (forward == NULL || waits_again)
 		return true;
 	if (!is_read) {

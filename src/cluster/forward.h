@@ -16,6 +16,9 @@
  * update may take far more than a window. It fails with BUSY if the leader has no memory for it, as
  * it would for the leader's own clients.
  *
+ * A result comes on the data channel, where a loss is noticed. If many entries are ahead of it, a
+ * copy takes the control channel. So a follower that lags can still renew a lock in time.
+ *
  * Threads: any. Memory: the writes in progress, and the uploads that peers have forwarded. */
 #ifndef ARY_CLUSTER_FORWARD_H
 #define ARY_CLUSTER_FORWARD_H
@@ -105,7 +108,8 @@ void ary_forwards_end_upload(struct ary_forwards *forwards, const struct ary_upl
  * BODY is invalid. */
 bool ary_forwards_handle_write(struct ary_forwards *forwards, size_t peer,
 			       struct ary_frame_body *body);
-bool ary_forwards_handle_result(struct ary_forwards *forwards, size_t peer, struct ary_bytes body);
+bool ary_forwards_handle_result(struct ary_forwards *forwards, size_t peer,
+				enum ary_channel channel, struct ary_bytes body);
 bool ary_forwards_handle_upload_end(struct ary_forwards *forwards, size_t peer,
 				    struct ary_bytes body);
 

@@ -19,6 +19,10 @@ enum { UPLOAD_IDLE_MS = 600000 };
  * write fails, and its memory is free for others. */
 enum { RECEIVE_TIMEOUT_MS = 3000 };
 
+/* A result of up to SMALL_RESULT_BYTES overtakes the entries in flight, if they exceed
+ * BACKLOG_BYTES. */
+enum { SMALL_RESULT_BYTES = 4096, BACKLOG_BYTES = 128 * 1024 };
+
 /* An upload of a large value, which a peer forwards part by part. */
 struct ary_forwarded_upload {
 	SLIST_ENTRY(ary_forwarded_upload) link;
@@ -236,6 +240,10 @@ static void reply(struct forwarded_write *forwarded, const struct ary_write *fir
 	free_forwarded(forwarded);
 	if (done)
 		ary_frame_end(&frame, start);
+	if (done && frame.size <= SMALL_RESULT_BYTES &&
+	    atomic_load(&forwards->cluster->inflight_bytes[to]) > BACKLOG_BYTES &&
+	    ary_peers_has_control(peers, to))
+		(void)ary_peers_send_control(peers, to, ary_buf_view(&frame));
 	if (!done || !ary_peers_send_buffer(peers, to, &frame))
 		ary_peers_note_loss(peers, to);
 	ary_buf_release(&frame);

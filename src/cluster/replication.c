@@ -218,6 +218,7 @@ static bool send_wanted(struct ary_cluster *cluster, size_t to)
 	       ary_pipeline_has_room(pipeline, ary_cluster_peer_bytes(cluster)) &&
 	       send_entries(cluster, to, last))
 		is_sent = true;
+	atomic_store(&cluster->inflight_bytes[to], pipeline->bytes);
 	return is_sent;
 }
 

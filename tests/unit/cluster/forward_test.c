@@ -146,14 +146,15 @@ static void leave_silent_leader(int fd)
 }
 
 /* Answers the last write that was sent with BUSY. WINDOW_BYTES 0: as an earlier version does. */
-static void answer_last(uint64_t window_bytes)
+static void answer_last(enum ary_channel channel, uint64_t window_bytes)
 {
 	struct ary_buf body = {0};
 
 	assert_true(ary_wire_put_number(&body, cluster->forwards.id));
 	assert_true(ary_write_codec_put_busy(&body, &(struct ary_write_head){.count = 1}));
 	assert_true(window_bytes == 0 || ary_wire_put_number(&body, window_bytes));
-	assert_true(ary_forwards_handle_result(&cluster->forwards, 1, ary_buf_view(&body)));
+	assert_true(
+		ary_forwards_handle_result(&cluster->forwards, 1, channel, ary_buf_view(&body)));
 	ary_buf_release(&body);
 }
 
@@ -167,13 +168,13 @@ TEST(writes_wait_for_the_window)
 		writes[i] = (struct ary_write){.op = ARY_WRITE_SET, .done = count_answer};
 		ary_forwards_propose(&cluster->forwards, &writes[i]);
 		if (i == 0)
-			answer_last(1);
+			answer_last(ARY_CHANNEL_DATA, 1);
 	}
 	assert_int_equal(writes[0].status, ARY_BUSY);
 	assert_int_equal(ary_forwards_count(&cluster->forwards), 2);
-	answer_last(2 * sizeof(*writes));
+	answer_last(ARY_CHANNEL_DATA, 2 * sizeof(*writes));
 	assert_int_equal(ary_forwards_count(&cluster->forwards), 4);
-	answer_last(0);
+	answer_last(ARY_CHANNEL_DATA, 0);
 	assert_int_equal(ary_forwards_count(&cluster->forwards), WRITES);
 	ary_forwards_peer_lost(&cluster->forwards, 1);
 	leave_silent_leader(fd);
@@ -227,5 +228,24 @@ TEST(a_write_waits_for_a_former_leader_that_is_alive)
 	assert_int_equal(answers, 0);
 	pass_seconds(2);
 	assert_int_equal(write.status, ARY_UNCERTAIN);
+	leave_silent_leader(fd);
+}
+
+TEST(a_result_that_overtakes_ends_a_write_once_but_no_import)
+{
+	int fd = follow_silent_leader();
+
+	for (int is_import = 0; is_import <= 1; is_import++) {
+		struct ary_write write = {.op = ARY_WRITE_SET,
+					  .is_bounded = is_import,
+					  .done = count_answer};
+
+		answers = 0;
+		ary_forwards_propose(&cluster->forwards, &write);
+		answer_last(ARY_CHANNEL_CONTROL, 0);
+		assert_int_equal(answers, !is_import);
+		answer_last(ARY_CHANNEL_DATA, 0);
+		assert_int_equal(answers, 1);
+	}
 	leave_silent_leader(fd);
 }
