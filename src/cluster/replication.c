@@ -23,6 +23,9 @@
 /* The target size of the entries in one message; an atomic batch is never split. */
 enum { MESSAGE_BYTES = 1 << 20 };
 
+/* The least time between resends to a follower that reports a full disk. */
+enum { FULL_BACKOFF_MS = 5000 };
+
 static struct ary_store *store_of(const struct ary_cluster *cluster)
 {
 	return atomic_load(&cluster->store);
@@ -230,7 +233,8 @@ static void send_append_entries(struct ary_cluster *cluster, size_t to,
 	struct ary_pipeline *pipeline = &cluster->pipelines[to];
 
 	ary_pipeline_want(pipeline, message, connection, ary_cluster_now_ms(cluster),
-			  cluster->options.election_ms);
+			  ary_max_u64(cluster->options.election_ms,
+				      cluster->replies[to].is_full ? FULL_BACKOFF_MS : 0));
 	send_ping(cluster, to, message);
 	uint64_t last = pipeline->wanted.seq + pipeline->wanted.count;
 	if (send_wanted(cluster, to))

@@ -19,7 +19,9 @@ bool ary_pipeline_is_sending(const struct ary_pipeline *pipeline)
 
 bool ary_pipeline_has_room(const struct ary_pipeline *pipeline, uint64_t memory_bytes_max)
 {
-	return !pipeline->is_probing && pipeline->count < ARY_INFLIGHT_MAX &&
+	size_t count_max = pipeline->rejections > 0 ? 1 : ARY_INFLIGHT_MAX;
+
+	return !pipeline->is_probing && pipeline->count < count_max &&
 	       pipeline->bytes < ARY_INFLIGHT_BYTES_MAX &&
 	       pipeline->memory_bytes < memory_bytes_max;
 }

@@ -53,7 +53,7 @@ struct ary_pipeline {
 
 /* Takes MESSAGE, an AppendEntries that libraft wants to send on CONNECTION. PIPELINE begins again
  * if MESSAGE does not continue it, or if the follower has rejected it. A follower that keeps
- * dropping entries, as with a full disk, gets them at most once per BACKOFF_MS. */
+ * dropping entries, as with a full disk, gets one message of them per BACKOFF_MS. */
 void ary_pipeline_want(struct ary_pipeline *pipeline, const struct ary_raft_message *message,
 		       uint64_t connection, uint64_t now_ms, uint64_t backoff_ms);
 

@@ -83,6 +83,7 @@ TEST(dropped_entries_are_resent_at_once_and_then_after_a_backoff)
 	want();
 	probe_and_send();
 	assert_true(ary_pipeline_is_sending(&pipeline));
+	assert_false(has_room());
 	reject();
 	now_ms += BACKOFF_MS - 1;
 	want();
