@@ -187,7 +187,10 @@ static bool report_problems(const struct ary_cluster_state *state, bool is_check
 		has_problem = report_member(state, peer, is_check) || has_problem;
 	if (state->leader != SIZE_MAX)
 		return report_full_disks(state) || has_problem;
-	ary_warn("no leader, so nothing can be written");
+	if (state->self < state->count && state->members[state->self].is_copying)
+		ary_warn("this node does not know the other roles yet; ask another node");
+	else
+		ary_warn("no leader, so nothing can be written");
 	return true;
 }
 

@@ -234,8 +234,8 @@ enum ary_status ary_raft_run_steps(struct ary_raft *raft, const struct ary_raft_
 		bool is_synced = false;
 
 		status = do_step(raft, &step, &is_synced, err);
-		/* libraft appends no no-op entry (barrier) for a leader that is the only voter, so
-		 * submit one here. */
+		/* libraft appends no no-op entry (barrier) for a leader whose whole log is
+		 * committed, so submit one here. */
 		barrier.term = raft_current_term(&raft->lib);
 		goes_on = is_synced || (is_leader(raft) && raft->leader_term != barrier.term);
 		step = (struct ary_raft_step){.event = {.type = RAFT_PERSISTED_ENTRIES}};

@@ -67,6 +67,7 @@ check "the copy begins" wait_for has_first_mib 4
 for url in "$url_1" "$url_4"; do
 	check "$url shows the progress" wait_for shows_copy 4 "$url" 'it has copied [0-9]* of'
 done
+has table "ask another node"
 check "a follower shows the copy" wait_for shows_copy 4 "$url_2"
 check "the progress" ask_retrying 200 "$url_1/cluster?progress"
 has body '"copying":{"bytes":' '"copying":null'
