@@ -72,13 +72,15 @@ void ary_membership_begin(struct ary_membership *membership, struct ary_write *w
 
 	request->write = write;
 	request->op = change->op;
-	request->timeout.limit_ms = HELLO_TIMEOUT_MS;
 	if (change->op == ARY_MEMBER_OPS || !copy_address(change->address, request->address) ||
 	    !copy_address(change->successor, request->successor)) {
 		free(request);
 		finish(write, ary_fail(&write->error, ARY_INVALID, "an address is too long"));
 		return;
 	}
+	bool adds = change->op == ARY_MEMBER_ADD || change->op == ARY_MEMBER_ADD_LEARNER;
+	const char *joining = adds ? request->address : request->successor;
+	request->timeout.limit_ms = HELLO_TIMEOUT_MS + ary_membership_timeout_lookup_ms(joining);
 	ary_mutex_lock(&membership->lock);
 	STAILQ_INSERT_TAIL(&membership->requests, request, link);
 	ary_mutex_unlock(&membership->lock);

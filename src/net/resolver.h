@@ -19,6 +19,8 @@ enum {
 	ARY_RESOLVER_NAME_BYTES = 256,
 	ARY_RESOLVER_ADDRESSES_BYTES = 1024,
 	ARY_RESOLVER_NAMES_MAX = 512,
+	/* Enough for a lookup if one name server is dead: glibc asks the next after 5 seconds. */
+	ARY_RESOLVER_LOOKUP_MS = 6000,
 };
 
 /* The caller sets `name`, and zeroes the rest. A query needs no release. */

@@ -47,7 +47,7 @@ void ary_endpoint_prefetch(const struct ary_endpoint *server, bool (*should_stop
 		const struct ary_dial_request request = {
 			.url = server->addresses.urls[i].base,
 			.is_direct = server->direct,
-			.connect_ms = i == 0 ? ARY_DIAL_LOOKUP_MS : 0,
+			.connect_ms = i == 0 ? ARY_RESOLVER_LOOKUP_MS : 0,
 			.should_stop = should_stop,
 			.context = context,
 			.reason = reason,

@@ -1,7 +1,17 @@
 /* SPDX-License-Identifier: MIT */
 #include "cluster/members/membership_timeout.h"
 
+#include <string.h>
+
 #include "base/number.h"
+#include "net/resolver.h"
+
+uint64_t ary_membership_timeout_lookup_ms(const char *address)
+{
+	bool is_name = address[0] != '[' && address[strspn(address, "0123456789.:")] != '\0';
+
+	return is_name ? ARY_RESOLVER_LOOKUP_MS : 0;
+}
 
 void ary_membership_timeout_renew(struct ary_membership_timeout *timeout,
 				  const uint64_t match_seqs[ARY_PEERS_MAX], uint32_t voters,

@@ -16,6 +16,9 @@ struct ary_membership_timeout {
 	uint64_t progress; /* the most so far */
 };
 
+/* Returns the time to allow for a DNS lookup of ADDRESS, which is HOST:PORT or empty. */
+uint64_t ary_membership_timeout_lookup_ms(const char *address);
+
 /* Sets `deadline_ms` at the first call, and whenever there was progress: a voter has got entries,
  * or the node that is being added IS_CONNECTED for the first time. MATCH_SEQS and the bit mask
  * VOTERS are indexed by peer. */

@@ -14,11 +14,7 @@
 
 #include "net/resolver.h"
 
-enum {
-	ARY_DIAL_POLL_MS = 2,
-	/* Enough for a lookup if one name server is dead: glibc asks the next after 5 seconds. */
-	ARY_DIAL_LOOKUP_MS = 6000,
-};
+enum { ARY_DIAL_POLL_MS = 2 };
 
 /* The lookup for one request. */
 struct ary_dial {

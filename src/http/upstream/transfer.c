@@ -538,8 +538,8 @@ static void poll_lookups(struct ary_upstream_loop *loop)
 {
 	for (struct ary_upstream_transfer *transfer = LIST_FIRST(&loop->resolving), *next;
 	     transfer != NULL; transfer = next) {
-		CURLcode code =
-			ary_dial_poll(transfer->dial, ARY_DIAL_LOOKUP_MS, transfer->handle->reason);
+		CURLcode code = ary_dial_poll(transfer->dial, ARY_RESOLVER_LOOKUP_MS,
+					      transfer->handle->reason);
 
 		next = LIST_NEXT(transfer, dial_link);
 		transfer->must_restart = code == CURLE_OK;
