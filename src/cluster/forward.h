@@ -17,7 +17,7 @@
  * it would for the leader's own clients.
  *
  * A result comes on the data channel, where a loss is noticed. If many entries are ahead of it, a
- * copy takes the control channel. So a follower that lags can still renew a lock in time.
+ * copy takes the control channel. So small writes stay quick at a follower that lags.
  *
  * Threads: any. Memory: the writes in progress, and the uploads that peers have forwarded. */
 #ifndef ARY_CLUSTER_FORWARD_H

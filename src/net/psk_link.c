@@ -85,8 +85,6 @@ static void set_options(int fd)
 	} rows[] = {
 		{IPPROTO_TCP, TCP_NODELAY, 1},
 		{IPPROTO_TCP, TCP_NOTSENT_LOWAT, UNSENT_BYTES},
-		/* No exponential backoff while only a few packets, such as pings, are in flight. */
-		{IPPROTO_TCP, TCP_THIN_LINEAR_TIMEOUTS, 1},
 		{IPPROTO_TCP, TCP_USER_TIMEOUT, ACK_TIMEOUT_MS},
 		{SOL_SOCKET, SO_KEEPALIVE, 1},
 		{IPPROTO_TCP, TCP_KEEPIDLE, KEEPALIVE_S},

@@ -93,6 +93,31 @@ def catch_up(cluster, node):
         cluster.read(node, "bulk/0")
 
 
+def change_link(cluster, node, **changes):
+    link = dataclasses.replace(cluster.network.link, **changes)
+    cluster.network.shape(cluster.leader.number, node.number, link)
+    cluster.network.shape(node.number, cluster.leader.number, link)
+
+
+def reroute(cluster, node):
+    """The round trip of NODE jumps to 300 ms, just before it forwards a large value."""
+    change_link(cluster, node, delay=0.15, mbit=5)
+    put(2 * MB, cluster, node)
+
+
+def lag(cluster, node):
+    """NODE needs 16 s for a value that a quorum has. Its own writes do not wait for that."""
+    cluster.stop_clients([node])
+    change_link(cluster, node, mbit=0.5)
+    cluster.values["late"] = b"x" * MB
+    cluster.ask(cluster.leader, "PUT", "/keys/late", cluster.values["late"])
+    with timed(cluster, "PUT"):
+        cluster.ask(node, "PUT", "/keys/early", b"x")
+    cluster.ask(node, "HEAD", "/keys/late?consistency=stale", statuses=(404,))
+    change_link(cluster, node)
+    cluster.start_clients(node)
+
+
 # ---- A leader that cannot replicate ----
 
 def freeze(_cluster, leader, _followers):
@@ -142,6 +167,8 @@ WORKLOADS = {
     "move": (move, ROLES),
     "new-node": (add_node, ROLES),
     "catch-up": (catch_up, ["follower"]),
+    "reroute": (reroute, ["follower"]),
+    "lag": (lag, ["follower"]),
     "transaction": (functools.partial(transact, 3 * MB), ROLES),
     "put-1mb": (functools.partial(put, MB), ROLES),
     "frozen": (functools.partial(fail_over, freeze), ["leader"]),
