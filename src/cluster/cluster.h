@@ -141,9 +141,10 @@ struct ary_cluster_state {
 	uint64_t term;
 	uint64_t seq; /* the last entry that this node has applied */
 	enum ary_cluster_stall stall;
-	uint64_t lag_ms;    /* how long this node has been behind the leader */
-	uint64_t elections; /* leader changes that this node has seen since its start */
-	uint64_t forwarded; /* writes that this node has forwarded to the leader */
+	uint64_t lag_ms;     /* how long this node has been behind the leader */
+	bool is_catching_up; /* it lacks entries that were committed before it started */
+	uint64_t elections;  /* leader changes that this node has seen since its start */
+	uint64_t forwarded;  /* writes that this node has forwarded to the leader */
 	struct ary_cluster_member members[ARY_MEMBERS_MAX];
 	size_t count;
 };

@@ -160,6 +160,8 @@ struct ary_cluster {
 	_Atomic uint64_t heard_term;
 	/* For other threads: the `bytes` of each pipeline, as of its last send. */
 	_Atomic uint64_t inflight_bytes[ARY_PEERS_MAX];
+	/* The first commit index that a leader has sent since the store was opened; 0: none. */
+	_Atomic uint64_t missed_seq;
 	/* Raised before the log is truncated or closed; see struct ary_shared_frames. */
 	_Atomic uint64_t log_generation;
 	_Atomic(struct ary_store *) store; /* NULL: not open */

@@ -216,8 +216,11 @@ static enum ary_status receive(struct ary_cluster *cluster, struct ary_inbound_m
 		message->count = 0;
 	if (message->count == 0)
 		message->members = NULL;
-	if (message->kind == ARY_RAFT_APPEND_ENTRIES && message->term >= cluster->vote.term)
+	if (message->kind == ARY_RAFT_APPEND_ENTRIES && message->term >= cluster->vote.term) {
 		ary_raft_log_become_follower(store, leader_time_ms(message));
+		if (atomic_load(&cluster->missed_seq) == 0)
+			atomic_store(&cluster->missed_seq, message->committed);
+	}
 	if (message->term == cluster->vote.term)
 		note_progress(cluster, message);
 	cluster->inbound = inbound;
@@ -321,6 +324,7 @@ static void start(void *context, struct ary_store *store)
 	/* Set the cluster's id before peers can use the store: a node that copies the store must
 	 * learn that id. */
 	enum ary_status status = ary_cluster_bootstrap(cluster, store, &err);
+	atomic_store(&cluster->missed_seq, 0);
 	atomic_store(&cluster->store, store);
 	ary_raft_log_set_replicated_seq(store, 0);
 	if (status == ARY_OK)

@@ -391,6 +391,8 @@ void ary_cluster_describe(struct ary_cluster *cluster, struct ary_cluster_state 
 	out->is_forming = cluster->node.cluster == 0 && !out->is_copying;
 	out->is_removed = cluster->is_removed;
 	out->stall = cluster->view.is_leader ? own : reported_stall_locked(cluster);
+	out->is_catching_up = !cluster->view.is_leader &&
+			      out->seq < atomic_load(&cluster->missed_seq);
 	out->elections = cluster->elections;
 	if (!cluster->view.is_leader && out->seq < progress->goal_seq)
 		out->lag_ms = now_ms - progress->goal_ms;

@@ -170,6 +170,10 @@ static enum ary_status check_can_serve(const struct ary_cluster_state *state, st
 	if (state->lag_ms > LAG_MS_MAX)
 		return ary_fail(err, ARY_BUSY, "this node lags %llu seconds behind the leader",
 				(unsigned long long)state->lag_ms / 1000);
+	/* A rolling restart must not go on to the next node yet. */
+	if (state->is_catching_up)
+		return ary_fail(err, ARY_BUSY,
+				"this node is fetching the writes that it has missed");
 	return state->stall == ARY_STALL_NO_QUORUM
 		       ? fail_with_nodes(state, "no quorum acknowledges writes", true, err)
 		       : ARY_OK;
