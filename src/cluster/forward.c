@@ -438,7 +438,10 @@ static void fail_sent(struct ary_forwards *forwards, size_t peer, uint64_t now_m
 void ary_forwards_note_progress(struct ary_forwards *forwards)
 {
 	ary_mutex_lock(&forwards->lock);
-	if (!TAILQ_EMPTY(&forwards->sent))
+	const struct ary_forward *oldest = TAILQ_FIRST(&forwards->sent);
+	/* A write that is refused again and again keeps the leader at work too, but only
+	 * briefly. */
+	if (oldest != NULL && now_ms(forwards) >= oldest->sent_ms + REPLY_TIMEOUT_MS / 2)
 		forwards->heard_ms = now_ms(forwards);
 	ary_mutex_unlock(&forwards->lock);
 }
@@ -536,6 +539,10 @@ bool ary_forwards_handle_result(struct ary_forwards *forwards, size_t peer,
 		forward = TAILQ_NEXT(forward, link);
 	if (forward != NULL && channel == ARY_CHANNEL_CONTROL && is_ordered(forward->write))
 		forward = NULL;
+	/* A former leader's refusal may have taken long, and the write must not expire before its
+	 * retry. */
+	if (forward != NULL && forward->deadline_ms != UINT64_MAX)
+		forwards->heard_ms = now_ms(forwards);
 	bool was_probe = id == forwards->probe_id;
 	if (forward != NULL)
 		take_sent_locked(forwards, forward);

@@ -212,6 +212,37 @@ TEST(a_write_times_out_only_without_progress)
 	leave_silent_leader(fd);
 }
 
+static void refuse_last(void)
+{
+	const struct ary_write refused = {.op = ARY_WRITE_SET, .status = ARY_NOT_LEADER};
+	struct ary_buf body = {0};
+
+	assert_true(ary_wire_put_number(&body, cluster->forwards.id) &&
+		    ary_write_codec_put_result(&body, &refused));
+	assert_true(ary_forwards_handle_result(&cluster->forwards, 1, ARY_CHANNEL_DATA,
+					       ary_buf_view(&body)));
+	ary_buf_release(&body);
+}
+
+TEST(a_leader_that_only_refuses_a_write_makes_no_progress)
+{
+	struct ary_write write = {.op = ARY_WRITE_SET, .done = count_answer};
+	int fd = follow_silent_leader();
+
+	fault_env_hold_clock(faults, true);
+	atomic_store(&cluster->election_ms, 1000);
+	cluster->forwards.ready_term = 0;
+	ary_forwards_propose(&cluster->forwards, &write);
+	for (int i = 0; i < 4; i++) {
+		ary_forwards_note_progress(&cluster->forwards);
+		refuse_last();
+		pass_seconds(1);
+	}
+	assert_int_equal(answers, 1);
+	assert_int_equal(write.status, ARY_NOT_LEADER);
+	leave_silent_leader(fd);
+}
+
 TEST(a_write_waits_for_a_former_leader_that_is_alive)
 {
 	struct ary_write write = {.op = ARY_WRITE_SET, .done = count_answer};
@@ -221,11 +252,15 @@ TEST(a_write_waits_for_a_former_leader_that_is_alive)
 	atomic_store(&cluster->election_ms, 2000);
 	ary_forwards_propose(&cluster->forwards, &write);
 	set_leader(0);
-	for (int i = 0; i < 5; i++) {
+	for (int i = 0; i < 9; i++) {
 		pass_seconds(1);
 		ary_forwards_note_alive(&cluster->forwards, 1);
 	}
-	assert_int_equal(answers, 0);
+	refuse_last();
+	pass_seconds(1);
+	set_leader(7);
+	assert_int_equal(ary_forwards_count(&cluster->forwards), 2);
+	set_leader(0);
 	pass_seconds(2);
 	assert_int_equal(write.status, ARY_UNCERTAIN);
 	leave_silent_leader(fd);
