@@ -167,11 +167,11 @@ enum ary_status ary_key_memory_take(struct ary_store *store, struct ary_append *
 	struct ary_key_memory *memory = &store->key_memory;
 	struct growth growth = {0};
 
-	for (const struct ary_write *write = first; write != NULL; write = write->batch_next)
-		add_growth(store, write, &growth);
 	/* The deletes of an undo make room for its Sets, also within one group. */
 	if (first->op == ARY_WRITE_REMOVE && first->replaced && !first->is_batch)
 		append->freed_key_bytes += first->key.size + ENTRY_BYTES;
+	for (const struct ary_write *write = first; write != NULL; write = write->batch_next)
+		add_growth(store, write, &growth);
 	if (growth.bytes == 0)
 		return ARY_OK;
 	uint64_t bytes = ary_less_u64(atomic_load(&memory->bytes), append->freed_key_bytes) +
