@@ -193,6 +193,7 @@ struct ary_cluster {
 	struct ary_lag_goal goals[ARY_PEERS_MAX];	  /* indexed by peer */
 	struct ary_ping pings[ARY_PEERS_MAX];		  /* indexed by peer */
 	uint64_t announce_ms; /* when to send the commit index to the followers; 0: never */
+	bool is_announce_due;
 	/* the group commit being replicated; its `last` is 0 if there is none */
 	struct ary_replicator_group group;
 	uint64_t group_first;
@@ -304,6 +305,11 @@ void ary_cluster_send_group(struct ary_cluster *cluster);
  * Threads: the commit thread. */
 void ary_cluster_send_commit(struct ary_cluster *cluster, size_t peer);
 void ary_cluster_broadcast_commit(struct ary_cluster *cluster);
+
+/* Call the first after a group commit. The second then broadcasts the commit index, unless another
+ * group follows soon, and returns when to call it again. Threads: the commit thread. */
+void ary_cluster_plan_announcement(struct ary_cluster *cluster);
+uint64_t ary_cluster_announce(struct ary_cluster *cluster, uint64_t now_ms);
 
 /* Both handle RESULT, a follower's AppendEntries result. Call ary_cluster_note_result before Raft
  * receives RESULT. Call ary_cluster_send_more afterwards: it sends the entries that waited for room

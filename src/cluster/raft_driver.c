@@ -21,9 +21,6 @@ enum {
 	 * The limit is needed because a follower with a full disk answers heartbeats, but stores
 	 * nothing. */
 	QUORUM_TIMEOUT_MS = 10000,
-	/* The next group tells the followers of a commit for free. If none begins in this time, a
-	 * heartbeat tells them. */
-	ANNOUNCE_MS = 2,
 };
 
 static struct ary_store *store_of(const struct ary_cluster *cluster)
@@ -389,12 +386,7 @@ static uint64_t run_once(struct ary_cluster *cluster)
 	ary_peer_health_check(cluster, now);
 	ary_clock_skew_tick(cluster, now);
 	uint64_t due = ary_min_u64(ary_raft_due_ms(cluster->raft), cluster->clocks.due_ms);
-	if (cluster->announce_ms > now) {
-		due = ary_min_u64(due, cluster->announce_ms);
-	} else if (cluster->announce_ms != 0) {
-		cluster->announce_ms = 0;
-		ary_cluster_broadcast_commit(cluster);
-	}
+	due = ary_min_u64(due, ary_cluster_announce(cluster, now));
 	return due > now && !has_more ? due - now : 0;
 }
 
@@ -524,8 +516,7 @@ static enum ary_status wait_for_quorum(void *context, struct ary_error *err)
 	if (is_committed) {
 		ARY_DCHECK(ary_invariants_has_quorum(cluster));
 		atomic_store(&cluster->uncommitted_ms, 0);
-		cluster->announce_ms = ary_cluster_now_ms(cluster) + ANNOUNCE_MS;
-		ary_replicator_run_by(store_of(cluster), cluster->announce_ms);
+		ary_cluster_plan_announcement(cluster);
 		return ARY_OK;
 	}
 	ary_cluster_publish(cluster);

@@ -26,6 +26,9 @@ enum { MESSAGE_BYTES = 1 << 20 };
 /* The least time between resends to a follower that reports a full disk. */
 enum { FULL_BACKOFF_MS = 5000 };
 
+/* How long the commit index waits for the next group, which would carry it for free. */
+enum { ANNOUNCE_MS = 2 };
+
 static struct ary_store *store_of(const struct ary_cluster *cluster)
 {
 	return atomic_load(&cluster->store);
@@ -187,9 +190,10 @@ static void send_ping(struct ary_cluster *cluster, size_t to,
 	const struct ary_pipeline *pipeline = &cluster->pipelines[to];
 	struct ary_ping *last = &cluster->pings[to];
 	struct ary_replicated_log log;
-	/* Followers take their time from pings, so a clock that was set back cannot wait. */
+	/* A ping is due a little early, so that each of libraft's heartbeats brings one.
+	 * Followers take their time from pings, so a clock that was set back cannot wait. */
 	bool is_due = ary_cluster_now_ms(cluster) >=
-			      last->sent_ms + cluster->options.heartbeat_ms / 2 ||
+			      last->sent_ms + cluster->options.heartbeat_ms * 7 / 8 ||
 		      message->time_ms < last->time_ms;
 
 	if (!is_due || ary_pipeline_is_stuck(pipeline) ||
@@ -333,6 +337,28 @@ void ary_cluster_broadcast_commit(struct ary_cluster *cluster)
 {
 	for (size_t peer = 0; peer < ARY_PEERS_MAX; peer++)
 		ary_cluster_send_commit(cluster, peer);
+}
+
+void ary_cluster_plan_announcement(struct ary_cluster *cluster)
+{
+	cluster->announce_ms = ary_cluster_now_ms(cluster) + ANNOUNCE_MS;
+	cluster->is_announce_due = false;
+	ary_replicator_run_by(store_of(cluster), cluster->announce_ms);
+}
+
+uint64_t ary_cluster_announce(struct ary_cluster *cluster, uint64_t now_ms)
+{
+	if (cluster->announce_ms == 0)
+		return UINT64_MAX;
+	/* Wait for one more call: a group that the store has gathered begins right after this
+	 * one. */
+	if (!cluster->is_announce_due) {
+		cluster->is_announce_due = now_ms >= cluster->announce_ms;
+		return cluster->announce_ms;
+	}
+	cluster->announce_ms = 0;
+	ary_cluster_broadcast_commit(cluster);
+	return UINT64_MAX;
 }
 
 void ary_cluster_send(void *context, const struct ary_raft_message *message)

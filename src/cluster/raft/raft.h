@@ -51,7 +51,7 @@
  * - holds back new entries for such a follower until the next heartbeat.
  *   [ary_cluster_send_group in cluster/replication.c; no_waits.sh, in most runs]
  * - sends a new commit index only with the next entries or heartbeat.
- *   [ary_cluster_send_commit in cluster/replication.c; no_waits.sh]
+ *   [ary_cluster_announce in cluster/replication.c; no_waits.sh]
  * - stops sending entries if a follower rejects acknowledged ones. [limit_rejection; term_test]
  * - never lowers a match index, even if the follower's disk was rolled back.
  *   [restore_lost_entries in cluster/replication.c; rollback_follower.sh]
