@@ -109,7 +109,8 @@ def reroute(cluster, node):
 def lag(cluster, node):
     """NODE needs 16 s for a value that a quorum has. Its own writes do not wait for that."""
     cluster.stop_clients([node])
-    change_link(cluster, node, mbit=0.5)
+    # The usual queue would hold four packets, and may drop the pings of a whole second.
+    change_link(cluster, node, mbit=0.5, is_fair=True)
     cluster.values["late"] = b"x" * MB
     cluster.ask(cluster.leader, "PUT", "/keys/late", cluster.values["late"])
     with timed(cluster, "PUT"):

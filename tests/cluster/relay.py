@@ -32,6 +32,7 @@ class Link:
     loss: float = 0         # the share of the packets
     jitter: float = 0       # a share of the delay; packets then overtake each other
     mtu: int = MTU          # larger packets vanish, and their sender is not told
+    is_fair: bool = False   # packets below the MTU pass the queue, which drops nothing
 
 
 class Relay:
@@ -69,10 +70,12 @@ class Relay:
     def enqueue(self, path, packet, now):
         link = self.links[path]
         start = max(now, self.idle_at.get(path, now))
-        if (start - now > QUEUE_SECONDS or len(packet) > link.mtu
+        if ((start - now > QUEUE_SECONDS and not link.is_fair) or len(packet) > link.mtu
                 or self.chance.random() < link.loss):
             return
         sent = self.idle_at[path] = start + len(packet) * 8e-6 / link.mbit
+        if link.is_fair and len(packet) < MTU:
+            sent = now
         arrival = sent + link.delay * (1 + self.chance.uniform(-link.jitter, link.jitter))
         heapq.heappush(self.under_way, (arrival, next(self.serials), path[1], packet))
 
