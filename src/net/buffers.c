@@ -93,8 +93,18 @@ void ary_buffers_bound_tcp(int fd)
 	set_option(fd, IPPROTO_TCP, TCP_WINDOW_CLAMP, bytes);
 }
 
-void ary_buffers_bound_pair(const int ends[2])
+void ary_buffers_bound_pair(int fd)
 {
-	for (int i = 0; i < 2 && cap_bytes() != UINT64_MAX; i++)
-		set_option(ends[i], SOL_SOCKET, SO_SNDBUF, ary_buffers_fit(INT32_MAX) / 2);
+	if (cap_bytes() != UINT64_MAX)
+		set_option(fd, SOL_SOCKET, SO_SNDBUF, ary_buffers_fit(INT32_MAX) / 2);
+}
+
+bool ary_buffers_widen_pair(int fd)
+{
+	int domain = AF_UNSPEC;
+	socklen_t size = sizeof(domain);
+
+	return cap_bytes() != UINT64_MAX &&
+	       getsockopt(fd, SOL_SOCKET, SO_DOMAIN, &domain, &size) == 0 && domain == AF_UNIX &&
+	       set_option(fd, SOL_SOCKET, SO_SNDBUF, ARY_BUFFERS_WIDE_BYTES / 2);
 }

@@ -10,8 +10,11 @@
 #ifndef ARY_NET_BUFFERS_H
 #define ARY_NET_BUFFERS_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+
+enum { ARY_BUFFERS_WIDE_BYTES = 256 * 1024 };
 
 /* Returns the size for one buffer of one connection: WANTED_BYTES, or less while memory is short.
  * It is never lowered below 16 KiB, which is one TLS record. */
@@ -28,7 +31,12 @@ void ary_buffers_bound_listener(int listen_fd);
 /* Bounds the unsent and the unread bytes of FD, a connected TCP socket. */
 void ary_buffers_bound_tcp(int fd);
 
-/* Bounds both directions of the socket pair ENDS. */
-void ary_buffers_bound_pair(const int ends[2]);
+/* Bounds the bytes that FD, one end of a socket pair, has sent and the other end has not read. If
+ * there are more already, FD takes nothing until they fit. */
+void ary_buffers_bound_pair(int fd);
+
+/* Raises that bound to ARY_BUFFERS_WIDE_BYTES. The caller limits the number of such sockets. False:
+ * nothing has changed, because FD is no end of a pair, or memory is ample. */
+bool ary_buffers_widen_pair(int fd);
 
 #endif

@@ -29,8 +29,8 @@ enum {
 	/* A reply is relayed to the client in bursts of this size. One system call reads a burst
 	 * from the server, and one sends it. */
 	BURST_BYTES = 4 * RECORD_BYTES_MAX,
-	/* After this many bursts, other connections get their turn. */
-	BURSTS_MAX = 4,
+	/* After this many bytes of a reply, other connections get their turn. */
+	TURN_BYTES = ARY_BUFFERS_WIDE_BYTES,
 	/* Upper bound of the TLS overhead of a burst, if its records have the usual size. */
 	BURST_OVERHEAD_BYTES = 256,
 };
@@ -365,7 +365,7 @@ static bool relay_from_server(struct ary_tls_connection *connection)
 	uint8_t burst[BURST_BYTES];
 	size_t size = ary_buffers_fit(sizeof(burst));
 
-	for (int i = 0; i < BURSTS_MAX && !has_unsent(connection); i++) {
+	for (size_t done = 0; done < TURN_BYTES && !has_unsent(connection); done += size) {
 		ssize_t got = recv(connection->server.fd, burst, size, 0);
 
 		if (got < 0 && (errno == EAGAIN || errno == EINTR))

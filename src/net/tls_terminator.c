@@ -271,7 +271,8 @@ static bool open_connection(struct ary_tls_terminator *tls, struct ary_tls_conne
 
 	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends) != 0)
 		return false;
-	ary_buffers_bound_pair(ends);
+	ary_buffers_bound_pair(ends[0]);
+	ary_buffers_bound_pair(ends[1]);
 	if (!tls->options.take(tls->options.context, ends[1])) {
 		ary_net_close(ends[0]);
 		ary_net_close(ends[1]);

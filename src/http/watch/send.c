@@ -10,6 +10,7 @@
 #include "base/check.h"
 #include "base/memory/charge.h"
 #include "http/watch/watchers_private.h"
+#include "net/buffers.h"
 #include "net/socket.h"
 
 /* Room for the size line of an HTTP chunk, which is filled in once the text is complete. */
@@ -17,6 +18,9 @@ enum { CHUNK_HEAD_BYTES = 18 };
 
 /* How long a client may take to close its connection after the end of the reply. */
 enum { CLOSE_MS = 5000 };
+
+/* At most this many watchers have a wide socket pair (fit_pair). */
+enum { WIDE_MAX = 2 };
 
 /* ---- Frames ---- */
 
@@ -102,6 +106,24 @@ static void block(struct ary_watchers *watchers, struct ary_watcher *watcher)
 		      watchers->now_ms + watchers->options.reply_timeout_ms);
 }
 
+/* With HTTPS, WATCHER sends into a socket pair, which holds one TLS record while memory is short.
+ * Each record then waits for a turn of this thread and of the TLS thread. On a busy server, a
+ * backup would hardly keep up with the writes. So a FRAME with priority widens the pair.
+ *
+ * The last frame narrows it again, because the pair outlives the watcher, which alone is
+ * counted. */
+static void fit_pair(struct ary_watchers *watchers, struct ary_watcher *watcher,
+		     const struct ary_watch_frame *frame)
+{
+	if (watcher->is_last) {
+		if (watcher->is_wide)
+			ary_buffers_bound_pair(watcher->fd);
+	} else if (frame->has_priority && !watcher->is_wide && watchers->wide_count < WIDE_MAX) {
+		watcher->is_wide = ary_buffers_widen_pair(watcher->fd);
+		watchers->wide_count += watcher->is_wide;
+	}
+}
+
 enum ary_sent ary_watcher_send(struct ary_watchers *watchers, struct ary_watcher *watcher,
 			       struct ary_watch_frame *frame)
 {
@@ -109,6 +131,7 @@ enum ary_sent ary_watcher_send(struct ary_watchers *watchers, struct ary_watcher
 	size_t sent = 0;
 
 	ARY_CHECK(!watcher->chunk);
+	fit_pair(watchers, watcher, frame);
 	if (bytes.size > 0 && !ary_net_send_some(watcher->fd, bytes.data, bytes.size, &sent)) {
 		ary_watcher_destroy(watchers, watcher, false);
 		return ARY_SENT_GONE;
@@ -217,6 +240,7 @@ void ary_watcher_destroy(struct ary_watchers *watchers, struct ary_watcher *watc
 	ary_watcher_close_feed(watchers, watcher);
 	unref_chunk(watcher->chunk);
 	watchers->follow_count -= watcher->follows;
+	watchers->wide_count -= watcher->is_wide;
 	if (watcher->follows || watcher->until_ms > 0)
 		ary_live_unref(watchers);
 	ary_topics_unref(&watchers->topics, watcher->topic);

@@ -89,6 +89,7 @@ struct ary_watcher {
 	 * at its first Mark. */
 	bool may_reset;
 	bool is_warm;	     /* `feed` is not suspended between chunks */
+	bool is_wide;	     /* its socket pair may hold ARY_BUFFERS_WIDE_BYTES */
 	bool is_last;	     /* the chunk made last contains the end of the reply */
 	bool is_half_closed; /* the client has shut down its sending side */
 };
@@ -117,6 +118,7 @@ struct ary_watchers {
 	struct ary_watcher_list unsynced;
 	struct ary_watcher_list others;
 	size_t warm_count;
+	size_t wide_count;
 	size_t follow_count; /* watchers with `follows` */
 	size_t fetch_count;  /* cold reads in progress */
 	struct ary_buf text; /* buffer for the next chunk */

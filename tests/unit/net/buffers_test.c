@@ -55,9 +55,8 @@ TEST(a_pair_holds_one_record)
 	int ends[2];
 
 	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, ends), 0);
-	ary_buffers_bound_pair(ends);
-	for (int i = 0; i < 2; i++)
-		assert_in_range(fill(ends[i]), 1, 20 * KIB);
+	ary_buffers_bound_pair(ends[0]);
+	assert_in_range(fill(ends[0]), 1, 20 * KIB);
 	ary_net_close(ends[0]);
 	ary_net_close(ends[1]);
 }
@@ -97,6 +96,7 @@ TEST(a_connection_holds_little_and_keeps_window_scaling)
 	struct link link;
 
 	open_link(&link);
+	assert_false(ary_buffers_widen_pair(link.fd));
 	assert_in_range(fill(link.fd), 1, 600 * KIB);
 	assert_int_not_equal(ary_net_tcp_info(link.fd).tcpi_rcv_wscale, 0);
 	close_link(&link);
