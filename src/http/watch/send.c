@@ -102,8 +102,13 @@ static bool make_chunk(struct ary_watchers *watchers, struct ary_watch_frame *fr
 static void block(struct ary_watchers *watchers, struct ary_watcher *watcher)
 {
 	ary_watcher_move(watchers, watcher, ARY_WATCHER_BLOCKED);
-	ary_timer_set(&watchers->timers, &watcher->timer,
-		      watchers->now_ms + watchers->options.reply_timeout_ms);
+	/* A wide pair hides a slow client's progress. The TLS thread sees it, and has the same
+	 * timeout. */
+	if (watcher->is_wide)
+		ary_timer_clear(&watchers->timers, &watcher->timer);
+	else
+		ary_timer_set(&watchers->timers, &watcher->timer,
+			      watchers->now_ms + watchers->options.reply_timeout_ms);
 }
 
 /* With HTTPS, WATCHER sends into a socket pair, which holds one TLS record while memory is short.

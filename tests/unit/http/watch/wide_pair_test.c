@@ -31,9 +31,6 @@ struct pair {
 static int setup(void **state)
 {
 	static char value[VALUE_BYTES + 1];
-	const struct ary_watchers_options options = {.slots = &slots,
-						     .flight_bytes = &flight_bytes,
-						     .reply_timeout_ms = TIMEOUT_MS};
 	char key[16];
 
 	(void)state;
@@ -48,7 +45,6 @@ static int setup(void **state)
 	ary_memory_set_limit(64 << 20, 0);
 	ary_budget_init(&slots, 10);
 	ary_budget_init(&flight_bytes, 8 << 20);
-	assert_int_equal(ary_watchers_start(&options, &watchers, NULL), ARY_OK);
 	return 0;
 }
 
@@ -62,6 +58,15 @@ static int teardown(void **state)
 }
 
 EACH(setup, teardown);
+
+static void start(uint64_t reply_timeout_ms)
+{
+	const struct ary_watchers_options options = {.slots = &slots,
+						     .flight_bytes = &flight_bytes,
+						     .reply_timeout_ms = reply_timeout_ms};
+
+	assert_int_equal(ary_watchers_start(&options, &watchers, NULL), ARY_OK);
+}
 
 static void await_bytes(struct pair pair)
 {
@@ -111,17 +116,23 @@ static int bound_of(struct pair pair)
 	return bytes;
 }
 
+static void await_watchers(uint64_t at_most)
+{
+	while (ary_budget_used(&slots) > at_most)
+		ary_thread_sleep(1);
+}
+
 /* Closes PAIR, and waits until only OTHERS watchers are left. */
 static void leave(struct pair pair, uint64_t others)
 {
 	ary_net_close(pair.reader);
 	ary_net_close(pair.writer);
-	while (ary_budget_used(&slots) > others)
-		ary_thread_sleep(1);
+	await_watchers(others);
 }
 
 TEST(a_backup_has_a_wide_pair_until_its_end)
 {
+	start(TIMEOUT_MS);
 	struct pair backup = begin_reply(false);
 
 	assert_int_equal(bound_of(backup), ARY_BUFFERS_WIDE_BYTES);
@@ -132,6 +143,7 @@ TEST(a_backup_has_a_wide_pair_until_its_end)
 
 TEST(a_watch_keeps_a_narrow_pair)
 {
+	start(TIMEOUT_MS);
 	struct pair watch = begin_reply(true);
 
 	assert_int_equal(bound_of(watch), NARROW_BYTES);
@@ -140,6 +152,7 @@ TEST(a_watch_keeps_a_narrow_pair)
 
 TEST(a_third_backup_gets_a_wide_pair_only_when_a_client_leaves)
 {
+	start(TIMEOUT_MS);
 	struct pair first = begin_reply(false);
 	struct pair second = begin_reply(false);
 	struct pair third = begin_reply(false);
@@ -151,4 +164,21 @@ TEST(a_third_backup_gets_a_wide_pair_only_when_a_client_leaves)
 	assert_int_equal(bound_of(third), ARY_BUFFERS_WIDE_BYTES);
 	leave(second, 1);
 	leave(third, 0);
+}
+
+TEST(a_wide_pair_leaves_the_timeout_to_the_tls_thread)
+{
+	start(100);
+	struct pair backup = begin_reply(false);
+
+	/* Each of these watches is disconnected after one timeout. */
+	for (int i = 0; i < 3; i++) {
+		struct pair watch = begin_reply(true);
+
+		await_watchers(1);
+		leave(watch, 1);
+	}
+	assert_int_equal(ary_budget_used(&slots), 1);
+	assert_true(read_reply(backup, SIZE_MAX) > (size_t)KEYS * VALUE_BYTES);
+	leave(backup, 0);
 }
