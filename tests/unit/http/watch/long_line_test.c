@@ -72,6 +72,7 @@ static struct ary_buf back_up(uint64_t reply_timeout_ms)
 		assert_true(got >= 0);
 	}
 	assert_int_equal(close(ends[1]), 0);
+	(void)ary_watchers_drain(watchers, 0);
 	ary_watchers_stop(watchers);
 	const uint8_t *mark = memmem(text.data, text.size, "\"Mark\"", 6);
 	assert_false(has_watchers_thread_slept);

@@ -51,6 +51,7 @@ static int setup(void **state)
 static int teardown(void **state)
 {
 	(void)state;
+	(void)ary_watchers_drain(watchers, 0);
 	ary_watchers_stop(watchers);
 	store_test_end(&test);
 	ary_memory_set_limit(0, 0);
