@@ -118,8 +118,10 @@ def replace_keys(node, prefix, key_bytes, count):
 
 
 def warm_index(node, prefix=""):
-    """Each stripe of the index allocates its table for its first key."""
-    replace_keys(node, prefix, 30, 8000)
+    """Each stripe of the index allocates its table for its first key. A round takes about half of
+    the smallest cache, so no key is evicted, however the commits are grouped."""
+    for _ in range(2):
+        replace_keys(node, prefix, 30, 4000)
 
 
 class Credentials:
