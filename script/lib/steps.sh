@@ -29,7 +29,7 @@ as_minutes() {
 # Prints the first failures in log $1 for the summary, as a long log is often read only at its end.
 name_failures() {
 	sed -nE 's/^(.*==> )?((seed [0-9]+ )?(FAILED|NOT OK): [^;]*).*/    \2/p' "$1" | head -n 5 |
-		cut -c -200
+		cut -c -400
 }
 
 # Adds up what step $1 said last in its log. A step that failed without a count counts as one.

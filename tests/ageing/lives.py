@@ -8,7 +8,7 @@ import sys
 import traceback
 
 import traffic
-from failures import wait_for
+from failures import print_verdict, wait_for
 from level import HOLDINGS, MIB, SLACK, find_growth
 from nodes import Site, json_lines, next_address
 from probed import Probed
@@ -38,8 +38,7 @@ class Life:
 
     def judge(self, phase, findings):
         self.verdicts.append(not findings)
-        print(f"{'FAILED' if findings else 'ok'} {self.kind}: {phase}", *findings, sep="\n    ",
-              flush=True)
+        print_verdict(f"{self.kind}: {phase}", findings)
 
     def repeat(self, phase, nodes, step, warm_up, measures=SLACK):
         self.judge(phase, find_growth(nodes, step, warm_up * self.scale, measures))

@@ -15,7 +15,7 @@ import traceback
 
 from bounds import LEVEL, LINEAR, TIMES, find_excess
 from counted import Counted, CountingSite
-from failures import expect_equal
+from failures import expect_equal, print_verdict
 from lives import NO_AUTOMATIC_COMPACTION, SMALL_SEGMENTS
 from nodes import ADMIN, json_lines, next_address, token_line
 from topologies import ELECTION
@@ -400,7 +400,7 @@ def measure(dimension, size, program):
 
 
 def judge(name, findings):
-    print(f"{'FAILED' if findings else 'ok'} {name}", *findings, sep="\n    ", flush=True)
+    print_verdict(name, findings)
     return not findings
 
 

@@ -48,3 +48,9 @@ def wait_for(what: str, find):
         assert time.monotonic() < end, f"waited in vain until {what}"
         time.sleep(0.005)
     return found
+
+
+def print_verdict(name: str, findings: list[str]) -> None:
+    """The summary of .ci/run repeats the lines that begin with "FAILED: "."""
+    for line in [f"FAILED: {name}: {finding}" for finding in findings] or [f"ok {name}"]:
+        print(line, flush=True)

@@ -17,6 +17,7 @@ step_bad() {
 	case $HOW in
 	counts) say 'FAILED: a_test; its log is a.log' && echo '0 passed, 1 failed' ;;
 	prints) echo 'seed 1 FAILED: a_test; its files are in a' && false ;;
+	judges) python3 -Bc 'import failures; failures.print_verdict("a", ["why"]); exit(1)' ;;
 	fails) false ;;
 	dies) die "no root" ;;
 	esac
@@ -40,4 +41,6 @@ for row in '' + -; do
 done
 HOW=prints ends 1 '0 passed, 1 failed' bad
 check "also that of another suite" [ "$(tail -n 2 out | head -n 1)" = '    seed 1 FAILED: a_test' ]
+HOW=judges PYTHONPATH=$top/tests/lib ends 1 '0 passed, 1 failed' bad
+check "and the finding of a Python test" [ "$(tail -n 2 out | head -n 1)" = '    FAILED: a: why' ]
 finish
