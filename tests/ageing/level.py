@@ -50,7 +50,7 @@ def describe(name, ages):
     text = (f"{name}{' for each step' * (name in WORK)} grew by {growth}: " +
             ", ".join(f"{age.floors[name]} after {age.steps} steps" for age in ages))
     if name == "heap blocks":
-        text += "".join(f"; {count} more blocks of {size} bytes" for size, count
+        text += "".join(f", {count} more blocks of {size} bytes" for size, count
                         in (last.blocks_by_size - first.blocks_by_size).most_common(3))
     return text
 
