@@ -30,6 +30,7 @@ need_browser() {
 enter_own_network() {
 	[[ -z ${HAS_OWN_NETWORK-} ]] && unshare --net true 2>/dev/null || return 0
 	need_packages iproute2
+	unshare --net ip link add type veth 2>/dev/null || return 0
 	# With loopback alone, a browser counts as offline. A link-local address would appear late.
 	HAS_OWN_NETWORK=yes exec unshare --net bash -ec '
 		ip link set lo up

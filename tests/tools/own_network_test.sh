@@ -15,6 +15,7 @@ cat >run <<'END'
 need_packages() { :; }
 enter_own_network "$@"
 ip -oneline address show up | awk '$4 != "::1/128" { print $4 }' | xargs >addresses
+ip -oneline link show >links
 readlink /proc/self/ns/net >network
 echo "$2" >argument
 exit 3
@@ -28,6 +29,10 @@ ends_with_3() {
 
 check "the script runs" ends_with_3 env
 check "with its own addresses" [ "$(<addresses)" = '127.0.0.1/8 192.0.2.1/32' ]
-check "it runs without the permission" ends_with_3 setpriv --bounding-set -sys_admin
-check "in the host's network" [ "$(<network)" = "$(readlink /proc/self/ns/net)" ]
+check "and a carrier" grep -q ' eth0@.*LOWER_UP' links
+for capability in sys_admin net_admin; do
+	check "it runs without $capability" \
+		ends_with_3 setpriv --inh-caps "-$capability" --bounding-set "-$capability"
+	check "in the host's network" [ "$(<network)" = "$(readlink /proc/self/ns/net)" ]
+done
 finish
