@@ -512,6 +512,7 @@ paths:
         - $ref: '#/components/parameters/NamedKeys'
         - $ref: '#/components/parameters/NamedKeys64'
         - $ref: '#/components/parameters/Consistency'
+        - $ref: '#/components/parameters/PreferKeysOnly'
       responses:
         '200':
           $ref: '#/components/responses/Page'
@@ -560,6 +561,7 @@ paths:
         - $ref: '#/components/parameters/NamedKeys'
         - $ref: '#/components/parameters/NamedKeys64'
         - $ref: '#/components/parameters/Consistency'
+        - $ref: '#/components/parameters/PreferKeysOnly'
       responses:
         '200':
           $ref: '#/components/responses/Page'
@@ -4428,6 +4430,15 @@ components:
       schema:
         $ref: '#/components/schemas/TtlOrNone'
       example: 3600
+    PreferKeysOnly:
+      name: Prefer
+      in: header
+      description: |
+        With `keys-only`, a list in `application/x-ndjson` has only the key and `seq`, so the server reads no values.
+        It is ignored with `include`, in a multi-get, and by a shard of version 0.4.0 or older.
+      schema:
+        type: string
+      example: keys-only
     PreferReturn:
       name: Prefer
       in: header
@@ -5039,8 +5050,9 @@ components:
             type: string
           x-item-schema:
             description: One of these per line.
-            oneOf:
+            anyOf:
               - $ref: '#/components/schemas/ListedKey'
+              - $ref: '#/components/schemas/ListedKeyOnly'
               - $ref: '#/components/schemas/ListedPrefix'
               - $ref: '#/components/schemas/PageEnd'
               - $ref: '#/components/schemas/KeyCount'
@@ -8237,6 +8249,22 @@ components:
           type: string
           contentEncoding: base64
           description: The value in base64, if it has other bytes.
+    ListedKeyOnly:
+      type: object
+      description: 'With `Prefer: keys-only`. Has either `key` or `key_b64`.'
+      required: [seq]
+      oneOf:
+        - required: [key]
+        - required: [key_b64]
+      properties:
+        key:
+          type: string
+        key_b64:
+          type: string
+          contentEncoding: base64
+        seq:
+          type: integer
+          minimum: 1
     ListedPrefix:
       type: object
       description: Has either `prefix` or `prefix_b64`.

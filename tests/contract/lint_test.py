@@ -105,9 +105,14 @@ class Lacking(unittest.TestCase):
                 "application/x-ndjson"]["x-item-schema"]
             lines["oneOf"] = lines.pop("anyOf")
         self.expect("/changes: has a oneOf", choose_one)
-        for name, member in (("Page", "count"), ("ListedKey", "prefix")):
-            self.expect("Page: has a oneOf", lambda document: document["components"]["schemas"][
-                name]["properties"].update({member: {}}))
+        self.expect("Page: has a oneOf", lambda document: document["components"]["schemas"][
+            "Page"]["properties"].update(count={}))
+
+        def choose_one_listed(document):
+            lines = document["components"]["responses"]["Page"]["content"][
+                "application/x-ndjson"]["x-item-schema"]
+            lines["oneOf"] = lines.pop("anyOf")
+        self.expect("Page: has a oneOf", choose_one_listed)
 
     def test_a_schema_and_a_use(self):
         self.expect("JsonObject: does not say", lambda document: document["components"]["schemas"][

@@ -129,17 +129,16 @@ static bool is_full(const struct page *page)
 	return page->items_left == 0 || ary_list_writer_is_full(&page->writer);
 }
 
-/* Adds KEY and its value to the page; ENTRY is its index entry. Skips a key that is gone. Plain
- * text shows only keys, so no value is read for it. */
+/* Adds KEY and its value to the page; ENTRY is its index entry. Skips a key that is gone. */
 static enum ary_status add_key(struct page *page, struct ary_bytes key,
 			       const struct ary_entry *entry, struct ary_error *err)
 {
 	struct ary_value value;
 	enum ary_status status;
 
-	if (page->writer.format == ARY_LIST_PLAIN) {
+	if (!ary_list_writer_needs_values(&page->writer)) {
 		page->items_left--;
-		ary_list_writer_add_key(&page->writer, key, NULL);
+		ary_list_writer_add_key_only(&page->writer, key, entry->seq);
 		return ARY_OK;
 	}
 	status = ary_listed_charge(entry, &page->call->cold.charge, err);
@@ -314,6 +313,8 @@ static struct page make_page(struct ary_api *api, struct ary_call *call,
 		.readable = ary_access_keys(call, ARY_PERMISSION_READ),
 		.query = query,
 		.writer = {.format = ary_list_format_of(call),
+			   .is_keys_only = query->texts[ARY_LIST_INCLUDE].size == 0 &&
+					   ary_prefer_has(call, "keys-only"),
 			   .with_meta = query->with_meta,
 			   .with_value = query->with_value},
 		.items_left = query->limit,

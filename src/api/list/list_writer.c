@@ -60,13 +60,18 @@ static inline void append_number(struct ary_list_writer *writer, const char *bef
 		writer->failed = true;
 }
 
+static void begin_object(struct ary_list_writer *writer, struct ary_bytes key, uint64_t seq)
+{
+	append(writer, "{");
+	note(writer, ary_json_string_append_member(&writer->text, "key", key));
+	append_number(writer, ",\"seq\":", seq);
+}
+
 static void append_object(struct ary_list_writer *writer, struct ary_bytes key,
 			  const struct ary_value *value)
 {
 	writer->read_bytes += value->line.size;
-	append(writer, "{");
-	note(writer, ary_json_string_append_member(&writer->text, "key", key));
-	append_number(writer, ",\"seq\":", value->seq);
+	begin_object(writer, key, value->seq);
 	append_number(writer, ",\"size\":", value->size);
 	if (writer->with_meta)
 		note(writer, ary_value_headers_append(&writer->text, value));
@@ -79,6 +84,23 @@ static void append_object(struct ary_list_writer *writer, struct ary_bytes key,
 		note(writer, ary_json_string_append_member(&writer->text, "value", value->value));
 	}
 	append(writer, "}");
+}
+
+bool ary_list_writer_needs_values(const struct ary_list_writer *writer)
+{
+	return writer->format == ARY_LIST_JSON ||
+	       (writer->format == ARY_LIST_NDJSON && !writer->is_keys_only);
+}
+
+void ary_list_writer_add_key_only(struct ary_list_writer *writer, struct ary_bytes key,
+				  uint64_t seq)
+{
+	if (writer->format == ARY_LIST_PLAIN) {
+		append_line(writer, key);
+		return;
+	}
+	begin_object(writer, key, seq);
+	append(writer, "}\n");
 }
 
 void ary_list_writer_add_key(struct ary_list_writer *writer, struct ary_bytes key,

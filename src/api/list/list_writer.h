@@ -13,10 +13,11 @@ enum ary_list_format { ARY_LIST_JSON, ARY_LIST_NDJSON, ARY_LIST_PLAIN };
  * would hold memory for clients that may have gone. */
 enum { ARY_LIST_TEXT_BYTES = 1024 * 1024, ARY_LIST_READ_BYTES = 4 * 1024 * 1024 };
 
-/* Builds the reply to a key listing: a page of keys, or their count. Set the first four fields,
+/* Builds the reply to a key listing: a page of keys, or their count. Set the first five fields,
  * and zero the rest. If memory runs out, the functions below set `failed`. */
 struct ary_list_writer {
 	enum ary_list_format format;
+	bool is_keys_only; /* only for NDJSON: a line has no `size`, which the index lacks */
 	bool with_meta;
 	bool with_value;
 	bool with_by;
@@ -32,7 +33,14 @@ struct ary_list_writer {
 /* Returns the format that the Accept header of CALL prefers. */
 enum ary_list_format ary_list_format_of(const struct ary_call *call);
 
-/* Adds KEY with its VALUE. Plain text ignores VALUE, which may then be NULL. */
+/* Whether WRITER shows more of a key than the index has. */
+bool ary_list_writer_needs_values(const struct ary_list_writer *writer);
+
+/* Adds KEY, whose revision is SEQ, to a WRITER that needs no values. */
+void ary_list_writer_add_key_only(struct ary_list_writer *writer, struct ary_bytes key,
+				  uint64_t seq);
+
+/* Adds KEY with its VALUE. Plain text ignores VALUE. */
 void ary_list_writer_add_key(struct ary_list_writer *writer, struct ary_bytes key,
 			     const struct ary_value *value);
 

@@ -374,7 +374,7 @@ static enum ary_status list_page(const struct ary_config *config, struct listing
 	struct ary_connection *remote = listing->remote;
 	struct ary_transfer_request request = {
 		.method = ARY_GET,
-		.fields = {"Accept: application/x-ndjson"},
+		.fields = {"Accept: application/x-ndjson", "Prefer: keys-only"},
 	};
 	enum ary_status status;
 

@@ -110,6 +110,36 @@ TEST(keys_are_told_as_far_as_asked)
 	expect_lines(fixture, "/keys", "a\n%FF\n");
 }
 
+static void expect_keys_only(struct api_fixture *fixture, const char *target, const char *accept,
+			     const char *expected)
+{
+	struct api_request request;
+
+	api_request_init(&request, "GET", target);
+	api_request_header(&request, "Accept", accept);
+	api_request_header(&request, "Prefer", "keys-only");
+	assert_int_equal(api_request_send(fixture, &request), 200);
+	assert_true(ary_bytes_equal(request.call.response.body, ary_bytes_of(expected)));
+	api_request_release(&request);
+}
+
+TEST(keys_only_omits_the_size_only_in_ndjson_without_include)
+{
+	static const char *const keys[] = {"a%0A", "%ff", NULL};
+
+	put_all(*state, keys);
+	put_numbered(*state, "expired", 1, 1, 1);
+	expect_keys_only(*state, "/keys", "application/x-ndjson",
+			 "{\"key\":\"a\\n\",\"seq\":2}\n{\"key_b64\":\"/w==\",\"seq\":3}\n"
+			 "{\"next\":null}\n");
+	expect_keys_only(*state, "/keys?end=b&include=value", "application/x-ndjson",
+			 "{\"key\":\"a\\n\",\"seq\":2,\"size\":1,\"value\":\"v\"}\n"
+			 "{\"next\":null}\n");
+	expect_keys_only(*state, "/keys?end=b", "application/json",
+			 "{\"keys\":[{\"key\":\"a\\n\",\"seq\":2,\"size\":1}],"
+			 "\"prefixes\":[],\"next\":null}\n");
+}
+
 TEST(all_that_is_stored_with_a_value_is_told)
 {
 	struct api_fixture *fixture = *state;
