@@ -214,6 +214,45 @@ enum ary_status ary_history_search(struct ary_history_files *files, struct ary_i
 
 /* ---- Points in time ---- */
 
+/* A scan visitor that copies the seq and time of the first change to CONTEXT. It then returns
+ * NOT_FOUND, only to stop the scan. */
+static enum ary_status visit_first(void *context, const struct ary_history_line *line,
+				   struct ary_error *err)
+{
+	struct ary_history_stamp *first = context;
+	const struct ary_record *record = line->record;
+	*first = (struct ary_history_stamp){record->seq, record->time_ms, record->batch};
+	return ary_fail(err, ARY_NOT_FOUND, "later lines");
+}
+
+/* After so many probes, 16 KiB are left of a block of 16 MiB. */
+enum { TIME_PROBES = 10 };
+
+/* Binary search in LINES, whose times never decrease. Returns LINES from shortly before the last
+ * change up to TIME_MS. A failed probe skips nothing, so the caller's scan meets the error if it
+ * needs that line. */
+static struct ary_history_extent skip_to_time(struct ary_history_files *files,
+					      struct ary_history_extent lines, uint64_t time_ms)
+{
+	struct ary_history_extent probe = {
+		.file = lines.file,
+		.to = ary_min_u64(lines.to, files->files[lines.file].lines.end),
+		.last = UINT64_MAX,
+	};
+	for (int i = 0; i < TIME_PROBES && lines.from < probe.to; i++) {
+		struct ary_history_stamp found = {.seq = 0};
+		struct ary_error ignored;
+		probe.from = lines.from + (probe.to - lines.from) / 2;
+		enum ary_status status =
+			ary_history_files_scan(files, &probe, visit_first, &found, &ignored);
+		if (status == ARY_NOT_FOUND && found.seq > 0 && found.time_ms <= time_ms)
+			lines.from = probe.from;
+		else
+			probe.to = probe.from;
+	}
+	return lines;
+}
+
 struct latest {
 	uint64_t time_max;
 	bool is_ordered; /* the times in the current block never decrease */
@@ -253,16 +292,19 @@ static enum ary_status search_latest(struct ary_history_files *files, size_t num
 	     status == ARY_OK && i > start / bytes && latest->change.seq == before; i--) {
 		const struct ary_key_index_block *block =
 			i <= key_index.count ? &key_index.blocks[i - 1] : NULL;
-		const struct ary_history_extent lines = {
+		struct ary_history_extent lines = {
 			.file = number,
 			.from = ary_max_u64(start, (i - 1) * bytes),
 			.to = i * bytes,
 			.first = before + 1,
 			.last = UINT64_MAX,
 		};
+		if (block != NULL && block->time_min > latest->time_max)
+			continue;
 		latest->is_ordered = block != NULL && block->is_ordered;
-		if (block == NULL || block->time_min <= latest->time_max)
-			status = ary_history_files_scan(files, &lines, visit_latest, latest, err);
+		if (latest->is_ordered)
+			lines = skip_to_time(files, lines, latest->time_max);
+		status = ary_history_files_scan(files, &lines, visit_latest, latest, err);
 		if (status == ARY_NOT_FOUND)
 			status = ARY_OK;
 	}
@@ -324,6 +366,7 @@ static enum ary_status search_block_disorder(struct ary_history_files *files,
 					     const struct ary_key_index_block *block,
 					     struct disorder_scan *scan, struct ary_error *err)
 {
+	struct ary_history_extent rest = *lines;
 	enum ary_status status;
 	scan->block_ms = 0;
 	if (block != NULL && block->time_min > scan->disorder->until_ms)
@@ -337,8 +380,11 @@ static enum ary_status search_block_disorder(struct ary_history_files *files,
 		if (status != ARY_OK || last.time_ms <= scan->disorder->after_ms)
 			return status;
 		scan->block_ms = last.time_ms;
+		/* In a later block, the scan ends at the first line. */
+		if (block->time_min <= scan->disorder->after_ms)
+			rest = skip_to_time(files, rest, scan->disorder->after_ms);
 	}
-	status = ary_history_files_scan(files, lines, visit_disorder, scan, err);
+	status = ary_history_files_scan(files, &rest, visit_disorder, scan, err);
 	return status == ARY_NOT_FOUND ? ARY_OK : status;
 }
 
@@ -412,17 +458,6 @@ enum ary_status ary_history_search_seq(struct ary_history_files *files, uint64_t
 			*out = found;
 	}
 	return status;
-}
-
-/* A scan visitor that copies the seq and time of the first change to CONTEXT. It then returns
- * NOT_FOUND, only to stop the scan. */
-static enum ary_status visit_first(void *context, const struct ary_history_line *line,
-				   struct ary_error *err)
-{
-	struct ary_history_stamp *first = context;
-	const struct ary_record *record = line->record;
-	*first = (struct ary_history_stamp){record->seq, record->time_ms, record->batch};
-	return ary_fail(err, ARY_NOT_FOUND, "later lines");
 }
 
 enum ary_status ary_history_search_after(struct ary_history_files *files, uint64_t seq,
