@@ -35,7 +35,8 @@ struct ary_line {
 struct ary_line_reader {
 	struct ary_file *file;
 	const char *name;
-	uint64_t file_bytes; /* where reading ends; set at open, so later appends are not seen */
+	/* where reading ends, so later appends are not seen; may be raised between calls */
+	uint64_t file_bytes;
 	uint64_t data_offset;
 	uint8_t *data;
 	size_t capacity;

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 #include "log/line_search.h"
 
+#include "base/number.h"
 #include "log/record.h"
 
-/* The binary search stops when the range is this small. */
-enum { NEAR_BYTES = 64 * 1024 };
+/* The size of a probe's first read. The binary search stops when its range is this small. */
+enum { PROBE_BYTES = 4096 };
 
 enum ary_status ary_line_file_open(const struct ary_line_file *file, uint64_t offset,
 				   struct ary_line_reader *out, struct ary_error *err)
@@ -16,8 +17,8 @@ enum ary_status ary_line_file_open(const struct ary_line_file *file, uint64_t of
 }
 
 /* Finds the offset and seq of the first intact line that begins after OFFSET. *SEQ_OUT is 0 if
- * there is none. */
-static enum ary_status probe(const struct ary_line_file *file, uint64_t offset,
+ * there is none, or if no line begins up to HIGH. */
+static enum ary_status probe(const struct ary_line_file *file, uint64_t offset, uint64_t high,
 			     struct ary_buf *scratch, uint64_t *offset_out, uint64_t *seq_out,
 			     struct ary_error *err)
 {
@@ -25,12 +26,18 @@ static enum ary_status probe(const struct ary_line_file *file, uint64_t offset,
 	struct ary_line line;
 	struct ary_record record;
 	struct ary_error why;
+	/* The reader's buffer gets the size of this range, and grows for longer lines. */
+	struct ary_line_file first = *file;
+	first.end = ary_min_u64(offset + PROBE_BYTES, high);
 	*seq_out = 0;
-	enum ary_status status = ary_line_file_open(file, offset, &lines, err);
+	enum ary_status status = ary_line_file_open(&first, offset, &lines, err);
 	if (status != ARY_OK)
 		return status;
 	/* Skip the first line, because OFFSET is most likely in the middle of it. */
+	lines.file_bytes = high;
 	status = ary_line_reader_next(&lines, &line, err);
+	if (status == ARY_OK && line.kind != ARY_LINE_CUT)
+		lines.file_bytes = file->end;
 	while (status == ARY_OK && line.kind != ARY_LINE_NONE && *seq_out == 0) {
 		status = ary_line_reader_next(&lines, &line, err);
 		if (status != ARY_OK || line.kind != ARY_LINE_WHOLE)
@@ -55,11 +62,11 @@ enum ary_status ary_line_search(const struct ary_line_file *file, uint64_t seq, 
 	enum ary_status status = ARY_OK;
 	uint64_t low = 0; /* a line begins here, and no line before it has a seq above SEQ */
 	uint64_t high = file->end;
-	while (status == ARY_OK && high - low > NEAR_BYTES) {
+	while (status == ARY_OK && high - low > PROBE_BYTES) {
 		uint64_t middle = low + (high - low) / 2;
 		uint64_t found = 0;
 		uint64_t found_seq;
-		status = probe(file, middle, &scratch, &found, &found_seq, err);
+		status = probe(file, middle, high, &scratch, &found, &found_seq, err);
 		if (found_seq == 0 || found_seq > seq || found >= high)
 			high = middle;
 		else
