@@ -1716,7 +1716,8 @@ paths:
         **Server-Sent Events**: in a browser, use `EventSource`. It sends `Accept: text/event-stream`, which implies
         `follow`, and it resumes after a lost connection. The data of each event is one line of the feed. Events omit
         values longer than 64 KiB, so GET those keys. Browsers open at most six connections to a server, so use one
-        `EventSource` per page.
+        `EventSource` per page. With `Accept: text/event-stream;resync=allowed`, a resume may begin with a `Reset` if
+        that is far cheaper for the server, even with `store`.
 
         **Long polling**: with `Prefer: wait=N` and without `follow`, a response that would have only a `Mark` waits for
         the first change.

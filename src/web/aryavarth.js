@@ -187,7 +187,7 @@ class Replica {
     this.isOnline = isOnline
     if (outbox.length || changes.some(({cmd}) => cmd !== 'Mark')) this.#lists.invalidate()
     if (this.#store.copy && isResponse) this.#copy.applyResponse(...changes)
-    else if (this.#store.copy) this.#copy.applyFeed(changes)
+    else if (this.#store.copy) changes = this.#copy.applyFeed(changes)
     for (const [key, row] of outbox) row ? this.#outbox.set(key, row) : this.#outbox.delete(key)
     if (isBack || changes.some(this.#mayFreeQuota)) this.#retryOverQuota()
     for (const look of looks) this.#looks.set(...look)

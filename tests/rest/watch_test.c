@@ -138,7 +138,7 @@ static void wait_for_slot(struct rest *rest)
 	long status;
 
 	do
-		status = client_status(rest->client, "GET", "/changes?after=now");
+		status = client_status(rest->client, "GET", "/changes?prefix=none");
 	while (status == 503);
 	assert_int_equal(status, 200);
 }

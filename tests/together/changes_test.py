@@ -60,6 +60,15 @@ class Changes(Case):
         self.changes(f"{resume}{mark['timeline'] ^ 1}").expect("409 changes-forgotten")
         self.ask("HEAD", f"/changes?prefix={self.prefix}").expect(200)
 
+    def test_asking_for_the_revision_keeps_the_connection(self):
+        revision = self.put("k", b"v")
+        connection = self.send("GET", f"/changes?prefix={self.prefix}&after=now", None, {})
+        self.addCleanup(connection.close)
+        reply = connection.getresponse()
+        mark = json.loads(reply.read())
+        self.assertEqual((mark["cmd"], reply.will_close), ("Mark", False))
+        self.assertGreaterEqual(mark["seq"], revision)
+
     def test_a_watch_gets_each_write(self):
         for query, accept in ("follow&after=", "*/*"), ("lastEventId=", "text/event-stream"):
             connection = self.send("GET", f"/changes?prefix={self.prefix}&{query}"

@@ -10,8 +10,10 @@
 #include "api/message/uri.h"
 #include "api/proxy/placement.h"
 #include "base/number.h"
+#include "env/env.h"
 #include "store/core/visibility.h"
 #include "store/feed/store_id.h"
+#include "store/placement/placement.h"
 #include "store/timeline/timeline.h"
 
 #define TYPE_LINES "application/x-ndjson"
@@ -108,18 +110,59 @@ enum ary_step ary_changes_check(struct ary_api *api, struct ary_call *call)
 	changes->wants_all = changes->after == 0 || changes->after == ARY_SEQ_MAX;
 	changes->is_sse = wants_events(call);
 	changes->follows = changes->follows || changes->is_sse;
+	/* In Accept, it needs no CORS preflight, and older nodes ignore it. */
+	changes->allows_resync = changes->is_sse &&
+				 ary_accept_is(call, TYPE_EVENTS, "resync", "allowed");
 	return ARY_STEP_GO_ON;
+}
+
+static void add_headers(struct ary_response *response)
+{
+	ary_response_constant(response, "Cache-Control", "no-store");
+	/* Otherwise nginx buffers the stream. */
+	ary_response_constant(response, "X-Accel-Buffering", "no");
 }
 
 static void compose_head(struct ary_call *call)
 {
-	struct ary_response *response = &call->response;
-
-	ary_respond_literal(response, 200, call->changes.is_sse ? TYPE_EVENTS : TYPE_LINES,
+	ary_respond_literal(&call->response, 200, call->changes.is_sse ? TYPE_EVENTS : TYPE_LINES,
 			    (struct ary_bytes){NULL, ARY_BODY_SIZE_UNKNOWN});
-	ary_response_constant(response, "Cache-Control", "no-store");
-	/* Otherwise nginx buffers the stream. */
-	ary_response_constant(response, "X-Accel-Buffering", "no");
+	add_headers(&call->response);
+}
+
+struct ary_feed_mark ary_changes_mark(struct ary_store *store, struct ary_bytes prefix,
+				      const struct ary_grant *grant, uint64_t seq)
+{
+	const struct ary_prefixes *keys = grant != NULL ? &grant->keys[ARY_PERMISSION_READ] : NULL;
+	struct ary_placements *placements = ary_placements_hold(store);
+	bool are_here = ary_placements_are_local_within(placements, prefix, keys);
+
+	ary_placements_release(placements);
+	return (struct ary_feed_mark){
+		.seq = seq,
+		.time_ms = ary_wall_ms(ary_env_posix()),
+		.timeline = ary_timeline_of(store, seq),
+		.store = ary_store_id(store, NULL),
+		.is_partial = keys != NULL && !ary_prefixes_contain(keys, prefix),
+		.has_elsewhere = !are_here,
+	};
+}
+
+/* Answers a client that only asks for the current revision. Its connection stays open. */
+static enum ary_step respond_mark(struct ary_call *call)
+{
+	const struct ary_changes *changes = &call->changes;
+	const struct ary_feed_mark mark =
+		ary_changes_mark(changes->store, changes->prefix, call->grant, changes->after);
+	struct ary_buf body = {0};
+
+	if (!ary_feed_line_mark(&mark, &body)) {
+		ary_buf_release(&body);
+		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
+	}
+	ary_respond_owned(&call->response, 200, TYPE_LINES, &body);
+	add_headers(&call->response);
+	return ARY_STEP_RESPOND;
 }
 
 /* Checks the query parameter `store`, the store ID of the changes that the client has so far.
@@ -171,6 +214,8 @@ static uint64_t watchers_max(const struct ary_api *api, const struct ary_call *c
 enum ary_step ary_changes_get(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_changes *changes = &call->changes;
+	/* Read first, so that it precedes the deletes of a prefix that moves away. */
+	uint64_t now_seq = ary_visibility_seq(ary_api_store(api));
 	/* The placement is checked only now, after the ReadIndex wait: this node may only just have
 	 * learned that the prefix moved to another shard. */
 	enum ary_step step = ary_placement_route_prefix(api, call, changes->prefix);
@@ -179,9 +224,12 @@ enum ary_step ary_changes_get(struct ary_api *api, struct ary_call *call)
 		return step;
 	changes->store = ary_api_store(api);
 	if (changes->begins_now)
-		changes->after = ary_visibility_seq(changes->store);
+		changes->after = now_seq;
 	if (check_store(call) != ARY_STEP_GO_ON)
 		return ARY_STEP_RESPOND;
+	changes->wait_ms = changes->follows ? 0 : ary_prefer_wait_ms(call);
+	if (changes->begins_now && !changes->follows && changes->wait_ms == 0)
+		return respond_mark(call);
 	if (call->method == ARY_HEAD) {
 		compose_head(call);
 		/* Close the connection: the HTTP library sends a final chunk even for HEAD. */
@@ -191,7 +239,6 @@ enum ary_step ary_changes_get(struct ary_api *api, struct ary_call *call)
 	if (changes->follows && ary_api_phase(api) == ARY_PHASE_DRAINING)
 		return ary_problem_respond(call, ARY_PROBLEM_SHUTTING_DOWN,
 					   "the server accepts no new watchers");
-	changes->wait_ms = changes->follows ? 0 : ary_prefer_wait_ms(call);
 	uint64_t max = watchers_max(api, call);
 	if (!ary_budget_take_within(&api->watchers, 1, max))
 		return ary_problem_respond(call, ARY_PROBLEM_TOO_MANY_WATCHERS,
@@ -207,6 +254,5 @@ void ary_changes_replace_refusal(struct ary_call *call)
 	if (call->method != ARY_GET || !ary_route_is_changes(call) || !wants_events(call))
 		return;
 	ary_respond_literal(&call->response, 200, TYPE_EVENTS, ary_bytes_of(ARY_CHANGES_RETRY));
-	ary_response_constant(&call->response, "Cache-Control", "no-store");
-	ary_response_constant(&call->response, "X-Accel-Buffering", "no");
+	add_headers(&call->response);
 }

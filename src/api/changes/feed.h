@@ -5,6 +5,7 @@
  *
  * This layer only parses the request and composes the response headers. http then hijacks the
  * socket and gives it to the watchers thread, which sends the changes (http/watch/watchers.h).
+ * Only a request for the current revision is answered here.
  *
  * EventSource, the browser's client, never reconnects after a status other than 200. So instead of
  * a 503 or 429, it gets an empty stream that says when to retry.
@@ -15,6 +16,7 @@
 #define ARY_API_CHANGES_FEED_H
 
 #include "api/api.h"
+#include "api/changes/feed_format.h"
 
 /* The first line of an event stream: the browser's reconnection delay in milliseconds. No empty
  * line follows it, because some clients treat every empty line as the end of an event, and fail if
@@ -27,6 +29,11 @@ enum { ARY_CHANGES_RESERVE = 4 };
 /* Replaces the 503 or 429 of CALL by an empty event stream, if CALL asks for Server-Sent Events.
  * A browser's EventSource reconnects after an empty stream, but not after an error. */
 void ary_changes_replace_refusal(struct ary_call *call);
+
+/* Returns the Mark that tells a client with GRANT (NULL: all keys) that it has all changes of
+ * PREFIX up to SEQ. */
+struct ary_feed_mark ary_changes_mark(struct ary_store *store, struct ary_bytes prefix,
+				      const struct ary_grant *grant, uint64_t seq);
 
 /* The handlers of GET /changes; see struct ary_action. */
 enum ary_step ary_changes_check(struct ary_api *api, struct ary_call *call);

@@ -210,6 +210,7 @@ struct ary_changes {
 	uint64_t after;		 /* the client has all changes up to this seq */
 	bool begins_now;	 /* `after` is the seq at which the request came (`after=now`) */
 	bool wants_all;		 /* the client asked for all keys, so it may get a Reset */
+	bool allows_resync;	 /* the client accepts a Reset in place of a long resume */
 	/* The ID of the store that the client's earlier changes came from, or 0 if the client gave
 	 * none. A client that gave an ID gets an error instead of a full resync (Reset) if it
 	 * cannot resume. */

@@ -156,10 +156,10 @@ static unsigned range_match(struct ary_bytes range, const char *type)
 		       : 0;
 }
 
-/* The q-value of TYPE in all Accept headers. The most specific media range decides. */
-static unsigned quality_of(const struct ary_call *call, const char *type)
+/* The parameters of TYPE in all Accept headers. The most specific media range decides. */
+static struct ary_bytes parameters_of(const struct ary_call *call, const char *type)
 {
-	unsigned quality = 0;
+	struct ary_bytes parameters = ary_bytes_of("q=0");
 	unsigned best = 0;
 
 	for (size_t i = 0; i < call->request.field_count; i++) {
@@ -174,11 +174,25 @@ static unsigned quality_of(const struct ary_call *call, const char *type)
 
 			if (match > best) {
 				best = match;
-				quality = range_quality(element);
+				parameters = element;
 			}
 		}
 	}
-	return quality;
+	return parameters;
+}
+
+static unsigned quality_of(const struct ary_call *call, const char *type)
+{
+	return range_quality(parameters_of(call, type));
+}
+
+bool ary_accept_is(const struct ary_call *call, const char *type, const char *name,
+		   const char *value)
+{
+	struct ary_bytes found;
+
+	return ary_parameter_find(parameters_of(call, type), name, &found) &&
+	       ary_bytes_are_caseless(found, value);
 }
 
 size_t ary_accept_best(const struct ary_call *call, const char *const *types)

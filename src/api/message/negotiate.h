@@ -33,6 +33,10 @@ bool ary_accept_html(const struct ary_call *call);
  * type wins a tie. Returns 0 if no type is acceptable, or if there is no Accept. */
 size_t ary_accept_best(const struct ary_call *call, const char *const *types);
 
+/* Whether CALL's Accept has TYPE with the parameter NAME=VALUE. */
+bool ary_accept_is(const struct ary_call *call, const char *type, const char *name,
+		   const char *value);
+
 /* Whether CALL's Accept-Encoding accepts gzip, and does not prefer the uncompressed bytes. */
 bool ary_accept_gzip(const struct ary_call *call);
 

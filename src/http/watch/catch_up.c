@@ -3,6 +3,7 @@
  * its own feed, at its own pace. */
 #include <stddef.h>
 
+#include "api/changes/feed.h"
 #include "api/changes/feed_format.h"
 #include "base/diag.h"
 #include "base/memory/memory.h"
@@ -10,9 +11,6 @@
 #include "env/env.h"
 #include "http/watch/watchers_private.h"
 #include "store/core/read_pool.h"
-#include "store/feed/store_id.h"
-#include "store/placement/placement.h"
-#include "store/timeline/timeline.h"
 
 enum {
 	/* Catch-up reads and sends the log in chunks of about this size. A chunk ends only after a
@@ -99,19 +97,7 @@ static enum ary_sent send_text(struct ary_watchers *watchers, struct ary_watcher
 struct ary_feed_mark ary_watchers_mark(const struct ary_watchers *watchers,
 				       const struct ary_topic *topic, uint64_t seq)
 {
-	const struct ary_prefixes *keys = ary_topic_keys(topic);
-	struct ary_placements *placements = ary_placements_hold(watchers->store);
-	bool are_here = ary_placements_are_local_within(placements, ary_topic_name(topic), keys);
-
-	ary_placements_release(placements);
-	return (struct ary_feed_mark){
-		.seq = seq,
-		.time_ms = wall_ms(),
-		.timeline = ary_timeline_of(watchers->store, seq),
-		.store = ary_store_id(watchers->store, NULL),
-		.is_partial = keys != NULL && !ary_prefixes_contain(keys, ary_topic_name(topic)),
-		.has_elsewhere = !are_here,
-	};
+	return ary_changes_mark(watchers->store, ary_topic_name(topic), topic->kind.grant, seq);
 }
 
 static void heartbeat(struct ary_watchers *watchers, struct ary_watcher *watcher)
@@ -214,6 +200,7 @@ static void join(struct ary_watchers *watchers, struct ary_watcher *watcher)
 	watcher->starved_ms = 0;
 	ary_live_admit(watchers, watcher->topic);
 	ary_watcher_move(watchers, watcher, ARY_WATCHER_SYNCED);
+	watcher->share = (struct ary_schedule_share){0};
 	if (watcher->until_ms > 0)
 		ary_timer_set(&watchers->timers, &watcher->timer, watcher->until_ms);
 	else
@@ -222,10 +209,6 @@ static void join(struct ary_watchers *watchers, struct ary_watcher *watcher)
 
 void ary_watcher_resume(struct ary_watchers *watchers, struct ary_watcher *watcher)
 {
-	if (watcher->wants_only_mark && !ary_topic_has_moved(watchers, watcher->topic)) {
-		ary_watcher_end(watchers, watcher, false);
-		return;
-	}
 	if (watcher->feed == NULL && watcher->seq == watchers->live_seq && !watchers->is_draining &&
 	    ary_watcher_is_live(watcher) && !ary_topic_has_moved(watchers, watcher->topic)) {
 		join(watchers, watcher);
@@ -426,6 +409,19 @@ static void fetch_next(struct ary_watchers *watchers, struct ary_watcher *watche
 		ary_watcher_move(watchers, watcher, ARY_WATCHER_FETCHING);
 }
 
+/* Leaves `feed` NULL if memory runs out. */
+static void open_feed(struct ary_watchers *watchers, struct ary_watcher *watcher)
+{
+	watcher->feed = ary_feed_open(watchers->store, watcher->seq, ary_topic_name(watcher->topic),
+				      !are_events(watcher));
+	if (watcher->feed == NULL)
+		return;
+	ary_feed_set_filter(watcher->feed, ary_topic_keys(watcher->topic));
+	/* A resync ends at the live feed's seq, which must not take the client back in time. */
+	if (watcher->allows_resync && watcher->may_reset && watcher->seq < watchers->live_seq)
+		ary_feed_allow_resync(watcher->feed);
+}
+
 static void read_next(struct ary_watchers *watchers, struct ary_watcher *watcher)
 {
 	struct ary_error err = {.status = ARY_NO_MEMORY, .text = "no memory for a reader"};
@@ -447,10 +443,7 @@ static void read_next(struct ary_watchers *watchers, struct ary_watcher *watcher
 		return;
 	}
 	if (watcher->feed == NULL)
-		watcher->feed = ary_feed_open(watchers->store, watcher->seq,
-					      ary_topic_name(watcher->topic), !are_events(watcher));
-	if (watcher->feed != NULL)
-		ary_feed_set_filter(watcher->feed, ary_topic_keys(watcher->topic));
+		open_feed(watchers, watcher);
 	if (watcher->feed != NULL && ary_watch_frame_begin(&watchers->text))
 		result = fill_chunk(watchers, watcher, &err);
 	if (ary_topic_has_moved(watchers, watcher->topic))
@@ -501,7 +494,7 @@ static void trim_text(struct ary_watchers *watchers)
 
 void ary_watchers_catch_up(struct ary_watchers *watchers)
 {
-	read_next(watchers, TAILQ_FIRST(&watchers->unsynced));
+	read_next(watchers, ary_schedule_next(&watchers->unsynced));
 	trim_text(watchers);
 }
 

@@ -187,7 +187,7 @@ static struct ary_watcher_list *list_of(struct ary_watchers *watchers, struct ar
 {
 	switch (watcher->state) {
 	case ARY_WATCHER_UNSYNCED:
-		return &watchers->unsynced;
+		return &watchers->unsynced.levels[watcher->share.level];
 	case ARY_WATCHER_SYNCED:
 		return &watcher->topic->members;
 	default:
@@ -199,7 +199,10 @@ void ary_watcher_add(struct ary_watchers *watchers, struct ary_watcher *watcher)
 {
 	struct ary_watcher_list *list = list_of(watchers, watcher);
 
-	TAILQ_INSERT_TAIL(list, watcher, link);
+	if (watcher->state == ARY_WATCHER_UNSYNCED)
+		ary_schedule_add(&watchers->unsynced, watcher, ary_visibility_seq(watchers->store));
+	else
+		TAILQ_INSERT_TAIL(list, watcher, link);
 }
 
 void ary_watcher_move(struct ary_watchers *watchers, struct ary_watcher *watcher,

@@ -163,15 +163,14 @@ static struct ary_watcher *create_watcher(struct ary_watchers *watchers,
 	watcher->follows = changes->follows;
 	watchers->follow_count += watcher->follows;
 	watcher->until_ms = changes->wait_ms > 0 ? watchers->now_ms + changes->wait_ms : 0;
-	watcher->wants_only_mark = changes->begins_now && !changes->follows &&
-				   changes->wait_ms == 0;
 	watcher->owes_mark = true;
 	/* Between two Marks, a feed may skip changes that later ones overwrite, and the client may
 	 * have disconnected there. So while the shared live feed lags behind the store, a client
 	 * that resumes at that feed's seq may still lack changes. */
 	watcher->is_inexact = watchers->live_fetch != NULL || watchers->stuck_ms != 0;
 	watcher->forbids_reset = changes->store_id > 0;
-	watcher->may_reset = changes->wants_all;
+	watcher->may_reset = changes->wants_all || changes->allows_resync;
+	watcher->allows_resync = changes->allows_resync;
 	watcher->on_end = subscription->on_end;
 	watcher->end_context = subscription->end_context;
 	watcher->usage = subscription->usage;
@@ -347,7 +346,8 @@ static void handle_shutdown(struct ary_watchers *watchers, const struct inbox *i
 	}
 	if (inbox->wants_abort) {
 		watchers->is_aborting = true;
-		close_all(watchers, &watchers->unsynced);
+		for (size_t i = 0; i < ARY_SCHEDULE_LEVELS; i++)
+			close_all(watchers, &watchers->unsynced.levels[i]);
 		close_all(watchers, &watchers->others);
 	}
 }
@@ -409,7 +409,7 @@ static int wait_ms(const struct ary_watchers *watchers)
 {
 	int64_t least_ms = ary_live_wait_ms(watchers);
 
-	if (!TAILQ_EMPTY(&watchers->unsynced))
+	if (!ary_schedule_is_empty(&watchers->unsynced))
 		return 0;
 	least_ms = sooner(least_ms, ary_timer_wheel_wait_ms(&watchers->timers, watchers->now_ms));
 	least_ms =
@@ -434,7 +434,7 @@ static bool turn(struct ary_watchers *watchers)
 	ary_live_poll(watchers, inbox.subscriptions != NULL);
 	receive(watchers, &inbox);
 	handle_shutdown(watchers, &inbox);
-	for (int i = 0; i < READS_MAX && !TAILQ_EMPTY(&watchers->unsynced); i++)
+	for (int i = 0; i < READS_MAX && !ary_schedule_is_empty(&watchers->unsynced); i++)
 		ary_watchers_catch_up(watchers);
 	fire_timers(watchers);
 	return !inbox.wants_stop || watchers->fetch_count > 0;
@@ -470,7 +470,7 @@ enum ary_status ary_watchers_start(const struct ary_watchers_options *options,
 		return status;
 	}
 	watchers->options = *options;
-	TAILQ_INIT(&watchers->unsynced);
+	ary_schedule_init(&watchers->unsynced);
 	TAILQ_INIT(&watchers->others);
 	ary_mutex_init(&watchers->lock);
 	ary_cond_init(&watchers->left);

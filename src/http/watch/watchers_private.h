@@ -19,6 +19,7 @@
 
 #include "api/auth/tokens.h"
 #include "env/thread.h"
+#include "http/watch/schedule.h"
 #include "http/watch/timer_wheel.h"
 #include "http/watch/topics.h"
 #include "http/watch/watchers.h"
@@ -27,7 +28,7 @@
 #include "store/feed/feed.h"
 
 enum ary_watcher_state {
-	ARY_WATCHER_UNSYNCED, /* catches up by reading the log itself; in the list `unsynced` */
+	ARY_WATCHER_UNSYNCED, /* catches up by reading the log itself; in `unsynced` */
 	ARY_WATCHER_SYNCED,   /* up to date; in `members` of its topic */
 	/* its socket is full. Watchers in this state or a later one are in the list `others` */
 	ARY_WATCHER_BLOCKED,
@@ -73,11 +74,11 @@ struct ary_watcher {
 	void (*on_end)(void *context);
 	void *end_context;
 	struct ary_rate_usage usage; /* owned */
+	struct ary_schedule_share share;
 	int fd;
 	enum ary_watcher_state state;
 	bool follows;
-	bool wants_only_mark; /* the client asks for the current seq, and waits for no change */
-	bool owes_mark;	      /* the client has had no Mark since its last change */
+	bool owes_mark; /* the client has had no Mark since its last change */
 	/* The client must get no Mark yet, because it lacks the exact state at `seq`. Some changes
 	 * up to `seq` were skipped since later changes overwrite them, and the later changes are
 	 * not sent yet. */
@@ -85,9 +86,10 @@ struct ary_watcher {
 	bool has_sent_change; /* the client was sent a change */
 	/* The client named a store ID. If its feed needs a Reset, the reply is aborted instead. */
 	bool forbids_reset;
-	/* The client has asked for all keys, so it may get a Reset despite `forbids_reset`. Cleared
-	 * at its first Mark. */
+	/* The client has asked for all keys or allows a resync, so it may get a Reset despite
+	 * `forbids_reset`. Cleared at its first Mark. */
 	bool may_reset;
+	bool allows_resync;
 	bool is_warm;	     /* `feed` is not suspended between chunks */
 	bool is_wide;	     /* its socket pair may hold ARY_BUFFERS_WIDE_BYTES */
 	bool is_last;	     /* the chunk made last contains the end of the reply */
@@ -115,7 +117,7 @@ struct ary_watchers {
 	struct ary_timer_wheel timers;
 	struct ary_timer_wheel key_timers;
 	struct ary_topics topics;
-	struct ary_watcher_list unsynced;
+	struct ary_schedule unsynced;
 	struct ary_watcher_list others;
 	size_t warm_count;
 	size_t wide_count;
@@ -195,11 +197,11 @@ ARY_MUST_CHECK bool ary_watcher_send_rest(struct ary_watchers *watchers,
  * close first. Otherwise the client could lose bytes that it has not read yet. */
 void ary_watcher_finish(struct ary_watchers *watchers, struct ary_watcher *watcher);
 
-/* Appends WATCHER, which must be in no list, to the list for its state: `unsynced` or `others` of
+/* Adds WATCHER, which must be in no list, to the list for its state: `unsynced` or `others` of
  * WATCHERS, or the `members` of its topic. */
 void ary_watcher_add(struct ary_watchers *watchers, struct ary_watcher *watcher);
 
-/* Sets the state of WATCHER to STATE, and moves WATCHER to the end of the list for that state. */
+/* Sets the state of WATCHER to STATE, and moves WATCHER to the list for that state. */
 void ary_watcher_move(struct ary_watchers *watchers, struct ary_watcher *watcher,
 		      enum ary_watcher_state state);
 
@@ -261,8 +263,7 @@ void ary_watcher_on_fetched(struct ary_watchers *watchers, struct ary_watcher *w
  * changes, and otherwise UNSYNCED. */
 void ary_watcher_resume(struct ary_watchers *watchers, struct ary_watcher *watcher);
 
-/* Takes the first watcher that is still catching up (in the list `unsynced`), and sends it the next
- * chunk of the log. */
+/* Sends the next chunk of the log to the unsynced watcher whose turn it is. */
 void ary_watchers_catch_up(struct ary_watchers *watchers);
 
 /* Returns the Mark line that tells the watchers of TOPIC that they have all changes up to SEQ. */

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/alloc.h"
+#include "base/number.h"
 #include "log/line_search.h"
 #include "store/core/state.h"
 
@@ -61,6 +62,17 @@ enum ary_status ary_pinned_segment_verify(const struct ary_pinned_segment *pinne
 		       : status;
 }
 
+static enum ary_status reserve(struct ary_log_cursor *cursor, size_t count, struct ary_error *err)
+{
+	struct ary_pinned_segment *bigger =
+		ary_try_realloc(cursor->segments, count * sizeof(*bigger));
+	if (bigger == NULL)
+		return ary_fail(err, ARY_NO_MEMORY, "no memory to read the log");
+	cursor->segments = bigger;
+	cursor->capacity = count;
+	return ARY_OK;
+}
+
 enum ary_status ary_log_cursor_pin(struct ary_store *store, uint64_t seq,
 				   enum ary_log_cursor_extent extent, struct ary_log_cursor *cursor,
 				   uint64_t *announced_out, struct ary_error *err)
@@ -88,13 +100,45 @@ enum ary_status ary_log_cursor_pin(struct ary_store *store, uint64_t seq,
 						     : cursor->segments[count - 1].seq_end;
 			return ARY_OK;
 		}
-		struct ary_pinned_segment *bigger =
-			ary_try_realloc(cursor->segments, count * sizeof(*bigger));
-		if (bigger == NULL)
-			return ary_fail(err, ARY_NO_MEMORY, "no memory to read the log");
-		cursor->segments = bigger;
-		cursor->capacity = count;
+		if (reserve(cursor, count, err) != ARY_OK)
+			return ARY_NO_MEMORY;
 	}
+}
+
+enum ary_status ary_log_cursor_pin_span(struct ary_store *store, const struct ary_log_span *span,
+					struct ary_log_cursor *cursor, struct ary_error *err)
+{
+	if (reserve(cursor, 1, err) != ARY_OK)
+		return ARY_NO_MEMORY;
+	cursor->segments[0] = (struct ary_pinned_segment){
+		.segment = ary_segment_table_ref(&store->segments, span->slot),
+		.bytes = span->end,
+		.seq_end = span->seq_end,
+	};
+	cursor->count = cursor->segments[0].segment != NULL;
+	cursor->current = 0;
+	cursor->seq_end = span->seq_end;
+	if (!cursor->has_position)
+		cursor->position_offset = span->offset;
+	cursor->position_slot = span->slot;
+	cursor->has_position = true;
+	return ARY_OK;
+}
+
+uint64_t ary_log_cursor_bytes_left(struct ary_store *store, const struct ary_log_cursor *cursor,
+				   uint64_t seq)
+{
+	struct ary_segment_table *table = &store->segments;
+	uint64_t bytes = 0;
+	ary_rwlock_read(&table->lock);
+	for (size_t i = find_locked(table, seq); i < table->count; i++) {
+		const struct ary_segment_entry *entry = table->ordered[i];
+		bytes += atomic_load(&entry->bytes);
+		if (cursor->has_position && entry->slot == cursor->position_slot)
+			bytes = ary_less_u64(atomic_load(&entry->bytes), cursor->position_offset);
+	}
+	ary_rwlock_unlock(&table->lock);
+	return bytes;
 }
 
 /* ---- Reading lines ---- */

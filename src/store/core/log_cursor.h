@@ -68,6 +68,27 @@ ARY_MUST_CHECK enum ary_status ary_log_cursor_pin(struct ary_store *store, uint6
 						  struct ary_log_cursor *cursor,
 						  uint64_t *announced_out, struct ary_error *err);
 
+/* Consecutive lines of one segment. */
+struct ary_log_span {
+	uint32_t slot;
+	uint64_t offset;
+	uint64_t end;
+	uint64_t seq_end; /* of the last line */
+};
+
+/* Pins the segment of SPAN, to read only these lines. CURSOR must have none pinned yet. Its
+ * position, if it has one, must be within SPAN. Pins nothing if a compaction has replaced the
+ * segment. Fails with NO_MEMORY. */
+ARY_MUST_CHECK enum ary_status ary_log_cursor_pin_span(struct ary_store *store,
+						       const struct ary_log_span *span,
+						       struct ary_log_cursor *cursor,
+						       struct ary_error *err);
+
+/* The bytes of STORE's log from the position of CURSOR on. SEQ is the seq read last. If a
+ * compaction has replaced the position's segment, the whole segment of SEQ counts. */
+uint64_t ary_log_cursor_bytes_left(struct ary_store *store, const struct ary_log_cursor *cursor,
+				   uint64_t seq);
+
 /* Reads and verifies all lines of PINNED, and passes each to VISIT with CONTEXT. CORRUPT: the
  * segment is damaged. IO, NO_MEMORY, or the error of VISIT. */
 ARY_MUST_CHECK enum ary_status ary_pinned_segment_verify(const struct ary_pinned_segment *pinned,

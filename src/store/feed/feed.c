@@ -4,73 +4,15 @@
 #include <stdlib.h>
 
 #include "base/alloc.h"
-#include "base/number.h"
 #include "change/restoring.h"
 #include "store/core/log_cursor.h"
 #include "store/core/scan_prefixes.h"
 #include "store/core/state.h"
-#include "store/feed/feed_large.h"
-#include "store/feed/part_pins.h"
+#include "store/feed/pass.h"
 #include "store/placement/placement.h"
 
 /* A call returns PAUSE after it has read this many bytes without finding an item. */
 enum { CALL_BYTES_MAX = 512 * 1024 };
-
-/* A consumer that is more than this many seqs behind gets only the latest value of each key
- * (PASS_COALESCING), instead of every change (PASS_FULL). */
-enum { FULL_CHANGES_MAX = 1000 };
-
-/* A feed reads in passes. Each pass reads the changes from `seq` to `end_seq`, and advances `seq`.
- *
- * COALESCING: `end_seq` is a visible seq. A Set is emitted only if the index still has it.
- * Otherwise its key has a later change, which comes in a later pass. Segments are pinned one at a
- * time, so that a slow consumer does not keep alive the files of all segments that a compaction
- * replaces.
- *
- * FULL: all segments are pinned, and all changes emitted. An earlier compaction may have dropped a
- * change because of a later one. `end_seq` is chosen so that the pass includes this later change
- * (see ary_log_cursor_pin). So the state at `end_seq` is exact, and MARK follows. Large values that
- * are replaced during the pass are pinned too, or fast writers could prevent each MARK.
- *
- * A compaction that drops tombstones raises `purged_seq` to their highest seq before its output
- * enters the segment table. So a feed first pins segments, and then checks `purged_seq`. If that is
- * not above the feed's `seq` or `baseline_seq`, the segments have all tombstones that it needs. */
-enum feed_pass {
-	PASS_NONE,
-	PASS_COALESCING,
-	PASS_FULL,
-	/* as PASS_NONE, but the next read of the log must emit every change (PASS_FULL) */
-	PASS_FULL_DUE,
-	/* as PASS_NONE, but the consumer has no data, so the next pass is an initial one */
-	PASS_INITIAL_DUE,
-};
-
-struct ary_feed {
-	struct ary_store *store;
-	struct ary_bytes prefix;
-	const struct ary_prefixes *filter; /* NULL: all keys */
-	uint64_t limit;
-	uint64_t seq; /* the consumer has all changes that it needs up to this seq */
-	/* The consumer's initial full copy has no key that was removed up to this seq. So it needs
-	 * only the tombstones that are after both this seq and `seq`. */
-	uint64_t baseline_seq;
-	/* up to this seq, the feed has checked whether this shard took over keys that the feed had
-	 * skipped (check_takeovers) */
-	uint64_t takeover_seq;
-	enum feed_pass pass;
-	uint64_t end_seq; /* the feed reads the log in passes; the current one ends at this seq */
-	/* In PASS_COALESCING: the consumer had no data when that pass over the log began. */
-	bool is_initial;
-	/* In a PASS_FULL: the consumer will have exactly the store's state at `end_seq`. False if a
-	 * change may have been skipped because a change after `end_seq` overwrote it. */
-	bool is_exact;
-	bool has_emitted; /* the consumer has data that a RESET would discard */
-	bool with_parts;
-	bool is_marked; /* nothing was emitted since a MARK at `seq` */
-	struct ary_log_cursor cursor;
-	struct ary_part_pins pins; /* started only in a PASS_FULL */
-	struct ary_feed_large large;
-};
 
 struct ary_feed *ary_feed_open(struct ary_store *store, uint64_t after, struct ary_bytes prefix,
 			       bool with_parts)
@@ -93,25 +35,24 @@ void ary_feed_set_filter(struct ary_feed *feed, const struct ary_prefixes *filte
 	feed->filter = filter;
 }
 
+void ary_feed_allow_resync(struct ary_feed *feed)
+{
+	feed->may_resync = feed->seq > 0;
+}
+
+void ary_feed_set_path(struct ary_feed *feed, enum ary_feed_path path)
+{
+	feed->path = path;
+}
+
 void ary_feed_set_limit(struct ary_feed *feed, uint64_t seq)
 {
 	feed->limit = seq;
 }
 
-/* Unpins the segments of FEED; the next read pins them again. PASS_FULL (every change is sent)
- * needs its segments pinned throughout, so it ends here. The next pass sends the remaining
- * changes. */
-static void unpin(struct ary_feed *feed)
-{
-	ary_log_cursor_release(&feed->cursor);
-	ary_part_pins_stop(&feed->pins);
-	if (feed->pass == PASS_FULL)
-		feed->pass = PASS_NONE;
-}
-
 void ary_feed_suspend(struct ary_feed *feed)
 {
-	unpin(feed);
+	ary_pass_unpin(feed);
 	ary_feed_large_free_buffers(&feed->large);
 }
 
@@ -137,186 +78,8 @@ void ary_feed_close(struct ary_feed *feed)
 		return;
 	ary_feed_large_end(&feed->large);
 	ary_feed_suspend(feed);
+	ary_read_plan_release(&feed->plan);
 	free(feed);
-}
-
-/* ---- Passes over the log; see enum feed_pass ---- */
-
-/* Restarts FEED from the store's first change. Emits a Reset into OUT if the feed's client already
- * has data, which it must drop. */
-static void reset(struct ary_feed *feed, struct ary_feed_item *out)
-{
-	if (feed->has_emitted)
-		*out = (struct ary_feed_item){.kind = ARY_FEED_RESET};
-	unpin(feed);
-	feed->cursor.has_position = false;
-	feed->seq = 0;
-	feed->baseline_seq = 0;
-	feed->takeover_seq = ary_visibility_seq(feed->store);
-	feed->pass = PASS_NONE;
-	feed->has_emitted = false;
-	feed->is_marked = false;
-}
-
-/* Whether compaction may have purged a tombstone that FEED's client still needs from the segments
- * that FEED has just pinned. */
-static bool is_purged(const struct ary_feed *feed)
-{
-	return atomic_load(&feed->store->purged_seq) > ary_max_u64(feed->seq, feed->baseline_seq);
-}
-
-/* Handles is_purged. A consumer without data needs no tombstone, and no key up to `seq` is for it.
- * So its feed keeps its position, or frequent purges could keep it from reaching its first key. */
-static void handle_purge(struct ary_feed *feed, struct ary_feed_item *out)
-{
-	if (feed->has_emitted) {
-		reset(feed, out);
-		return;
-	}
-	unpin(feed);
-	feed->cursor.has_position = false;
-	feed->pass = PASS_INITIAL_DUE;
-}
-
-/* While keys migrate to this shard, feeds skip them. Restarts FEED if this shard has since become
- * the owner of keys that FEED skipped. The placement table changes before the visible seq does, so
- * the new ownership is noticed before any later change is emitted. */
-static void check_takeovers(struct ary_feed *feed, struct ary_feed_item *out)
-{
-	uint64_t last = ary_visibility_seq(feed->store);
-	if (last <= feed->takeover_seq)
-		return;
-	if (!ary_placements_were_missed(feed->store, feed->prefix, feed->seq, feed->takeover_seq,
-					last)) {
-		feed->takeover_seq = last;
-		return;
-	}
-	*out = (struct ary_feed_item){.kind = ARY_FEED_PAUSE};
-	ary_feed_large_end(&feed->large);
-	reset(feed, out);
-}
-
-bool ary_feed_has_all_after(struct ary_store *store, uint64_t after, struct ary_bytes prefix)
-{
-	uint64_t last = ary_visibility_seq(store);
-	return after == 0 || (atomic_load(&store->purged_seq) <= after && last >= after &&
-			      !ary_placements_were_missed(store, prefix, after, after, last));
-}
-
-/* Begins a full pass: a reading of the log that emits every change, not only the latest of each
- * key. Holds references to all segments that the pass needs, so that no compaction can remove
- * them. */
-static enum ary_status begin_full_pass(struct ary_feed *feed, struct ary_feed_item *out,
-				       struct ary_error *err)
-{
-	uint64_t announced_seq;
-	/* Start first: a value that is replaced earlier is then replaced up to `announced_seq`. */
-	if (feed->with_parts)
-		ary_part_pins_start(&feed->pins, &feed->store->parts, feed->seq);
-	enum ary_status status = ary_log_cursor_pin(feed->store, feed->seq, ARY_CURSOR_ALL_SEGMENTS,
-						    &feed->cursor, &announced_seq, err);
-	if (status != ARY_OK)
-		return status;
-	feed->pass = PASS_FULL;
-	feed->end_seq = ary_min_u64(announced_seq, feed->limit);
-	feed->is_exact = announced_seq <= feed->limit;
-	ary_part_pins_narrow(&feed->pins, feed->seq, feed->end_seq);
-	if (is_purged(feed))
-		handle_purge(feed, out);
-	return ARY_OK;
-}
-
-/* Fills OUT with an item of KIND, such as a MARK, that carries the seq which FEED has reached. */
-static void emit_position(const struct ary_feed *feed, enum ary_feed_kind kind,
-			  struct ary_feed_item *out)
-{
-	*out = (struct ary_feed_item){.kind = kind, .seq = feed->seq};
-}
-
-/* Begins the next pass of FEED, unless there is nothing to read. A pass reads the changes from the
- * feed's seq up to an end seq that is fixed now (enum feed_pass). */
-static enum ary_status begin_pass(struct ary_feed *feed, struct ary_feed_item *out,
-				  struct ary_error *err)
-{
-	struct ary_visibility *visibility = &feed->store->visibility;
-	/* Read the purged seq before the visible seq. Then the index at that visible seq already
-	 * lacks the keys of all purged tombstones, so a consumer that begins there needs none of
-	 * them. */
-	uint64_t purged_seq = atomic_load(&feed->store->purged_seq);
-	uint64_t seq = atomic_load(&visibility->seq);
-	/* This means that ary_visibility_publish is in progress: it raises the purged seq before
-	 * the visible seq. Begin no pass yet. */
-	if (purged_seq > seq)
-		return ARY_OK;
-	if (feed->seq > seq) {
-		reset(feed, out);
-		return ARY_OK;
-	}
-	if (!feed->is_marked && atomic_load(&visibility->announced_seq) <= feed->seq) {
-		/* The store has no change after the feed's seq, so no change was skipped as
-		 * overwritten. The consumer's state is exact. */
-		feed->is_marked = true;
-		emit_position(feed, ARY_FEED_MARK, out);
-		return ARY_OK;
-	}
-	if (feed->seq >= feed->limit || (feed->is_marked && feed->seq == seq)) {
-		emit_position(feed, ARY_FEED_END, out);
-		return ARY_OK;
-	}
-	feed->is_marked = false;
-	feed->is_initial = feed->seq == 0 || feed->pass == PASS_INITIAL_DUE;
-	if (feed->pass == PASS_FULL_DUE ||
-	    (!feed->is_initial && seq - feed->seq <= FULL_CHANGES_MAX))
-		return begin_full_pass(feed, out, err);
-	feed->pass = PASS_COALESCING;
-	feed->end_seq = ary_min_u64(seq, feed->limit);
-	if (feed->is_initial)
-		feed->baseline_seq = ary_max_u64(purged_seq, feed->end_seq);
-	return ARY_OK;
-}
-
-/* Ends the current pass, which is one read of the log up to `end_seq`. Emits MARK if the pass has
- * delivered every change: it was a PASS_FULL, and skipped nothing (`is_exact`). */
-static void end_pass(struct ary_feed *feed, struct ary_feed_item *out)
-{
-	feed->is_marked = feed->pass == PASS_FULL && feed->is_exact;
-	feed->pass = feed->is_marked ? PASS_NONE : PASS_FULL_DUE;
-	feed->seq = ary_max_u64(feed->seq, feed->end_seq);
-	unpin(feed);
-	if (feed->is_marked)
-		emit_position(feed, ARY_FEED_MARK, out);
-}
-
-/* Takes a reference to the next segment to read, while FEED is far behind and emits only the latest
- * value of each key (PASS_COALESCING). */
-static enum ary_status pin_next_segment(struct ary_feed *feed, struct ary_feed_item *out,
-					struct ary_error *err)
-{
-	uint64_t announced_seq;
-	enum ary_status status = ary_log_cursor_pin(feed->store, feed->seq,
-						    ARY_CURSOR_FIRST_SEGMENT, &feed->cursor,
-						    &announced_seq, err);
-	if (status != ARY_OK)
-		return status;
-	if (is_purged(feed))
-		handle_purge(feed, out);
-	else if (feed->cursor.count == 0)
-		end_pass(feed, out);
-	return ARY_OK;
-}
-
-/* Called when all lines of the segments that the cursor holds are read. Ends the current pass (the
- * reading of the log up to `end_seq`) if it is complete. Otherwise releases these segments, so that
- * the pass continues with the next one. */
-static void finish_segments(struct ary_feed *feed, struct ary_feed_item *out)
-{
-	uint64_t seq = feed->cursor.seq_end;
-	if (feed->pass == PASS_FULL || seq >= feed->end_seq) {
-		end_pass(feed, out);
-		return;
-	}
-	feed->seq = ary_max_u64(feed->seq, seq);
-	ary_log_cursor_release(&feed->cursor);
 }
 
 /* ---- Lines ---- */
@@ -462,28 +225,34 @@ static enum ary_status read_line(struct ary_feed *feed, struct ary_feed_item *ou
 		return status;
 	*bytes += line.size;
 	if (line.size == 0) {
-		finish_segments(feed, out);
+		ary_pass_finish_segments(feed, out);
 		return ARY_OK;
 	}
 	if (feed->cursor.record.seq <= feed->end_seq)
 		return handle_line(feed, line, out, err);
 	ary_log_cursor_put_back(&feed->cursor);
-	end_pass(feed, out);
+	ary_pass_end(feed, out);
 	return ARY_OK;
 }
 
-/* Does one step of reading FEED, and adds the size of any log line that it has read to *BYTES. OUT
+/* Does one step of reading FEED, and adds its work, in bytes of a scan, to *BYTES. OUT
  * is changed only if the step emits an item. */
 static enum ary_status step(struct ary_feed *feed, struct ary_feed_item *out, size_t *bytes,
 			    struct ary_error *err)
 {
 	if (ary_feed_large_has_value(&feed->large))
 		return next_of_large(feed, out, err);
+	if (feed->plan.state == ARY_READ_PLAN_BUILDING) {
+		*bytes += ary_pass_build_plan(feed, out);
+		return ARY_OK;
+	}
 	if (feed->pass == PASS_NONE || feed->pass == PASS_FULL_DUE ||
 	    feed->pass == PASS_INITIAL_DUE)
-		return begin_pass(feed, out, err);
+		return ary_pass_begin(feed, out, err);
 	if (feed->pass == PASS_COALESCING && feed->cursor.count == 0)
-		return pin_next_segment(feed, out, err);
+		return ary_pass_pin_next(feed, out, err);
+	if (feed->may_resync)
+		return ary_pass_weigh_resync(feed, err);
 	return read_line(feed, out, bytes, err);
 }
 
@@ -491,7 +260,7 @@ static enum ary_status step(struct ary_feed *feed, struct ary_feed_item *out, si
 static enum ary_status fail_read(struct ary_feed *feed, enum ary_status status,
 				 const struct ary_error *err)
 {
-	unpin(feed);
+	ary_pass_unpin(feed);
 	feed->cursor.has_position = false;
 	if (status == ARY_CORRUPT)
 		ary_replicator_report_damage(feed->store, err);
@@ -503,16 +272,17 @@ static enum ary_status next(struct ary_feed *feed, struct ary_feed_item *out, st
 	struct ary_feed_item item = {.kind = ARY_FEED_PAUSE};
 	enum ary_status status = ARY_OK;
 	size_t bytes = 0;
-	check_takeovers(feed, &item);
+	ary_pass_check_takeovers(feed, &item);
 	while (status == ARY_OK && item.kind == ARY_FEED_PAUSE && bytes < CALL_BYTES_MAX)
 		status = step(feed, &item, &bytes, err);
 	if (status == ARY_OK) {
-		check_takeovers(feed, &item);
+		ary_pass_check_takeovers(feed, &item);
 		*out = item;
 		return ARY_OK;
 	}
 	if (status != ARY_WOULD_BLOCK)
 		return fail_read(feed, status, err);
+	feed->plan.is_cold = true;
 	/* Free the buffers, because thousands of feeds may be waiting for a reader thread. */
 	ary_feed_free_buffers(feed);
 	return status;

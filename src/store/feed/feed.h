@@ -24,8 +24,11 @@
  * 4. Sets of keys that a migration hides (ary_placements_is_hidden) are skipped. When this shard
  *    takes such keys over, each consumer that has skipped some of them gets RESET.
  *
+ * A consumer that begins at 0 gets its values through the index (read_plan.h), if that is cheaper
+ * than a scan of the log. The rules are the same.
+ *
  * Threads: one at a time for each feed; any number of feeds. They take no lock during I/O.
- * Memory: a feed's buffers while it reads; after ary_feed_suspend only the feed itself. */
+ * Memory: a feed's buffers while it reads; after ary_feed_suspend only the feed and its plan. */
 #ifndef ARY_STORE_FEED_FEED_H
 #define ARY_STORE_FEED_FEED_H
 
@@ -71,6 +74,15 @@ ARY_MUST_CHECK struct ary_feed *ary_feed_open(struct ary_store *store, uint64_t 
 /* Restricts FEED to the keys that also match the prefix filter FILTER (borrowed until close). NULL:
  * all keys that begin with the feed's prefix. */
 void ary_feed_set_filter(struct ary_feed *feed, const struct ary_prefixes *filter);
+
+/* Lets FEED begin with RESET, if its values are far smaller than the log that a resume would scan.
+ * Call this before the first item. */
+void ary_feed_allow_resync(struct ary_feed *feed);
+
+enum ary_feed_path { ARY_FEED_CHEAPER, ARY_FEED_SCAN, ARY_FEED_INDEX };
+
+/* For tests: wherever FEED has a choice, it takes PATH, whatever that costs. */
+void ary_feed_set_path(struct ary_feed *feed, enum ary_feed_path path);
 
 /* Whether a feed of PREFIX can resume after seq AFTER without a RESET, as far as is known now.
  * Threads: any. */

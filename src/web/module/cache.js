@@ -8,6 +8,7 @@
  * @property {string} [cmd]
  * @property {string} [key] Keys that are not text have none.
  * @property {number} [seq] The response to a delete has the revision that was deleted.
+ * @property {number} [time] only the feed tells it
  * @property {number} [store] the store ID of a Mark
  * @property {unknown} [elsewhere] of a Mark: other shards have some of the keys
  * @property {string} [readable] of a Mark: the prefixes that the token could read
@@ -29,14 +30,33 @@ class KeyCache extends Map {
   }
 
   /**
-   * A delayed feed may bring a deleted key back, and a Reset may drop a new one. So the responses
-   * are applied again.
    * @param {Change[]} changes up to a Mark
+   * @returns {Change[]} CHANGES, and an Rm for each key that a Reset has dropped
    */
   applyFeed(changes) {
     const before = this.mark
+    const old = changes.some(({cmd}) => cmd === 'Reset') ? [...this.values()] : []
     for (const change of changes) this.#apply(change)
-    if (this.mark === before) return
+    if (this.mark !== before) this.#reapplyResponses(before)
+    for (const entry of old) this.#keepUnchanged(entry)
+    const dropped = old.filter(({key}) => !this.has(key))
+    return [...changes, ...dropped.map(({key}) => ({cmd: 'Rm', key}))]
+  }
+
+  /**
+   * An unchanged key stays the same item after a Reset, so that no page draws it again.
+   * @param {Change} old
+   */
+  #keepUnchanged(old) {
+    const {seq, time} = this.get(old.key) ?? {}
+    if (time && time === old.time && seq === old.seq) this.set(old.key, old)
+  }
+
+  /**
+   * A delayed feed may bring a deleted key back, and a Reset may drop a new one.
+   * @param {Change} before the previous Mark
+   */
+  #reapplyResponses(before) {
     if (before.store && this.mark.store && before.store !== this.mark.store) this.#ahead.clear()
     for (const change of this.#ahead.values()) {
       const isAhead = !!this.mark.seq && (change.seq ?? 0) > this.mark.seq

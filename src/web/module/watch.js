@@ -96,11 +96,13 @@ class Watch {
    * Aborts the request when the caller leaves. If only the body is cancelled, Firefox keeps the
    * connection until the next event.
    * @param {string} path
+   * @param {boolean} mayResync the server may send all keys, if that is cheaper than the resume
    */
-  async *#stream(path) {
+  async *#stream(path, mayResync) {
     const request = new AbortController()
     const abort = () => request.abort()
-    const options = {headers: {Accept: 'text/event-stream'}, signal: request.signal}
+    const type = 'text/event-stream' + (mayResync ? ';resync=allowed' : '')
+    const options = {headers: {Accept: type}, signal: request.signal}
     this.#signal.addEventListener('abort', abort)
     try {
       yield* readChanges(await within(this.#host.ask(path, options)), request.signal)
@@ -126,7 +128,8 @@ class Watch {
     /** @type {Change[]} */
     const changes = after ? [] : [{cmd: 'Reset'}]
     let isEmpty = true
-    for await (const more of this.#stream(path)) {
+    // A poll must not load all values again each second.
+    for await (const more of this.#stream(path, isKnown && !this.#polled)) {
       for (const change of more) changes.push(change)
       onAlive()
       const mark = changes.at(-1)

@@ -84,8 +84,13 @@ static int next_of_body(struct stream *stream, long long end_ms)
 {
 	if (stream->is_complete)
 		return -1;
-	if (!stream->is_chunked)
-		return next_byte(stream, end_ms);
+	if (!stream->is_chunked) {
+		int byte = next_byte(stream, end_ms);
+
+		if (byte >= 0 && stream->length_left > 0)
+			stream->is_complete = --stream->length_left == 0;
+		return byte;
+	}
 	if (stream->chunk_left == 0)
 		begin_chunk(stream, end_ms);
 	if (stream->chunk_left == 0)
@@ -115,6 +120,8 @@ static void read_head(struct stream *stream)
 	    sscanf(stream->head, "HTTP/1.1 %d", &stream->status) != 1)
 		return;
 	stream->is_chunked = strstr(stream->head, "\nTransfer-Encoding: chunked\r") != NULL;
+	const char *length = strstr(stream->head, "\nContent-Length:");
+	stream->length_left = length != NULL ? strtoul(strchr(length, ':') + 1, NULL, 10) : 0;
 }
 
 static bool ask(struct stream *stream, int port, const char *request)

@@ -13,8 +13,9 @@ struct stream {
 	char *head; /* of the response, NUL-terminated; NULL: no response came */
 	int status; /* 0: no response came */
 	bool is_chunked;
-	size_t chunk_left; /* bytes of the present chunk that were not read yet */
-	bool is_complete;  /* the last chunk came, or an unchunked response reached EOF */
+	size_t chunk_left;  /* bytes of the present chunk that were not read yet */
+	size_t length_left; /* the same for Content-Length */
+	bool is_complete;   /* the last chunk came, or an unchunked response has ended */
 	char *line;
 	size_t line_capacity;
 	char bytes[4096]; /* received, and not read yet */

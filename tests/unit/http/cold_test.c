@@ -535,7 +535,7 @@ static void await_join(int fd)
 	follow(fd, "\r\n\r\n");
 	assert_null(strstr(reply, "Mark"));
 	/* Watchers are served in turn. */
-	finish(begin("GET /changes?after=now", "", ""), 200, "Mark");
+	finish(begin("GET /changes?prefix=none", "", ""), 200, "Mark");
 	reply_size = 0;
 	assert_true(receive(fd));
 	assert_null(strstr(reply, "Mark"));

@@ -70,6 +70,14 @@ TEST(browser_is_understood)
 	assert_int_equal(ask(fixture, "/changes", "Last-Event-ID", "x").after, ARY_SEQ_MAX);
 }
 
+TEST(only_an_event_stream_that_says_so_allows_a_resync)
+{
+	assert_true(ask(*state, "/changes", "Accept", EVENTS "; resync=allowed").allows_resync);
+	assert_false(ask(*state, "/changes", "Accept", EVENTS ";resync=no").allows_resync);
+	assert_false(ask(*state, "/changes", "Accept", "*/*;resync=allowed").allows_resync);
+	assert_false(ask(*state, "/changes", "Accept", EVENTS).allows_resync);
+}
+
 /* Sends a GET that a browser would send, and one of another client, which gets SLUG. */
 static void expect_browser_retries(struct api_fixture *fixture, const char *slug)
 {

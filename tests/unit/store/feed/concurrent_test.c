@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: readers of changes have the state of the store at each Mark, while other threads write
- * and compact at full speed.
+ * and compact at full speed. Half of them scan the log, and half resync through the index.
  *
  * The writes are drawn at random; ARYAVARTH_SEED repeats them, but not the order of the threads. */
 /* Tier: tsan */
@@ -16,7 +16,7 @@
 #include "lib/test.h"
 #include "store/feed/feed.h"
 
-enum { READERS = 3, ROUNDS = SANITIZED ? 1500 : 10000, ROUNDS_A_COMPACTION = 30 };
+enum { READERS = 4, ROUNDS = SANITIZED ? 1500 : 10000, ROUNDS_A_COMPACTION = 30 };
 
 static struct store_test store;
 static struct history history;
@@ -53,6 +53,7 @@ struct reader {
 	struct ary_thread thread;
 	struct follower follower;
 	struct sim_random random;
+	enum ary_feed_path path;
 	uint64_t resumptions;
 };
 
@@ -66,6 +67,8 @@ static bool read_some(struct reader *reader)
 	bool goes_on = true;
 
 	assert_non_null(feed);
+	ary_feed_set_path(feed, reader->path);
+	ary_feed_allow_resync(feed);
 	follower_resume(follower);
 	while (goes_on && items-- > 0) {
 		struct ary_feed_item item;
@@ -113,7 +116,8 @@ TEST(readers_follow_writes_and_compactions)
 	writer.random = &random;
 	writer.last_id = &last_id;
 	for (unsigned i = 0; i < READERS; i++) {
-		follower_begin(&readers[i].follower, &history, i == 0 ? "a/" : "");
+		follower_begin(&readers[i].follower, &history, i < 2 ? "a/" : "");
+		readers[i].path = i % 2 == 0 ? ARY_FEED_SCAN : ARY_FEED_INDEX;
 		readers[i].random.state = random.state + i;
 		assert_int_equal(ary_thread_start(&readers[i].thread, "reader", read_all_the_time,
 						  &readers[i], NULL),

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: readers of changes who stop at any line and go on later have the state of the store at
  * each Mark, whatever happens in the meantime: writes, expired values, compactions, restarts and
- * crashes.
+ * crashes. That holds if feeds scan the log, and if they read through the index.
  *
  * The store runs on a simulated env. Its calls are where the readers read on, and where writes come
  * beside a compaction. A failure prints the seed, and ARYAVARTH_SEED repeats it. Under a sanitizer
@@ -41,6 +41,7 @@ static struct history history;
 static struct reader readers[READERS];
 static uint64_t last_id;
 static uint64_t resumptions;
+static enum ary_feed_path path;
 static bool cuts_power;
 static bool is_reading; /* a reader is at work */
 static bool is_writing; /* beside a compaction */
@@ -62,6 +63,18 @@ static void stop_reading(struct reader *reader)
 {
 	ary_feed_close(reader->feed);
 	reader->feed = NULL;
+}
+
+static void start_reading(struct reader *reader)
+{
+	struct follower *follower = &reader->follower;
+
+	follower_resume(follower);
+	reader->feed = ary_feed_open(store, follower->seq, ary_bytes_of(follower->prefix), true);
+	assert_non_null(reader->feed);
+	ary_feed_set_path(reader->feed, path);
+	if (draw(4) == 0)
+		ary_feed_allow_resync(reader->feed);
 }
 
 /* Takes the next item. Answers whether there may be more now. */
@@ -95,10 +108,7 @@ static void read_on(struct reader *reader)
 	else if (choice < 30 && reader->feed != NULL)
 		ary_feed_suspend(reader->feed);
 	if (reader->feed == NULL) {
-		follower_resume(follower);
-		reader->feed =
-			ary_feed_open(store, follower->seq, ary_bytes_of(follower->prefix), true);
-		assert_non_null(reader->feed);
+		start_reading(reader);
 		resumptions++;
 	}
 	while (items-- > 0 && take_item(reader))
@@ -120,9 +130,7 @@ static void read_all(void)
 	for (int i = 0; i < READERS; i++) {
 		struct reader *reader = &readers[i];
 		stop_reading(reader);
-		follower_resume(&reader->follower);
-		reader->feed = ary_feed_open(store, reader->follower.seq,
-					     ary_bytes_of(reader->follower.prefix), true);
+		start_reading(reader);
 		uint64_t marks = reader->follower.marks;
 		while (reader->follower.marks == marks)
 			(void)take_item(reader);
@@ -347,11 +355,27 @@ static uint64_t wanted_resumptions(void)
 	return number_from("ARYAVARTH_RESUMPTIONS", SANITIZED ? 1000 : 20000);
 }
 
-TEST(state_is_exact_at_each_mark)
+static void run_on(enum ary_feed_path forced)
 {
+	path = forced;
 	cuts_power = false;
 	sim_env_init_durable(&sim);
 	run(wanted_resumptions());
+}
+
+TEST(state_is_exact_at_each_mark_of_a_scan)
+{
+	run_on(ARY_FEED_SCAN);
+}
+
+TEST(state_is_exact_at_each_mark_through_the_index)
+{
+	run_on(ARY_FEED_INDEX);
+}
+
+TEST(state_is_exact_at_each_mark_if_the_feed_chooses)
+{
+	run_on(ARY_FEED_CHEAPER);
 }
 
 /* Some of what readers have seen may be lost. They begin again then. */
@@ -359,6 +383,7 @@ TEST(state_is_exact_after_power_failures)
 {
 	cuts_power = true;
 	for (int i = 0; i < 10; i++) {
+		path = i % 2 == 0 ? ARY_FEED_SCAN : ARY_FEED_INDEX;
 		sim_env_init(&sim);
 		run(wanted_resumptions() / 100);
 	}

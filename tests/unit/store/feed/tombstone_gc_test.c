@@ -107,6 +107,7 @@ TEST(purges_do_not_keep_a_feed_from_its_first_key)
 		store_test_set(test, key, value);
 	uint64_t seq = store_test_set(test, "wanted", "1");
 	struct ary_feed *feed = ary_feed_open(test->store, 0, ary_bytes_of("wanted"), true);
+	ary_feed_set_path(feed, ARY_FEED_SCAN);
 	for (; item.kind == ARY_FEED_PAUSE && calls < 10; calls++) {
 		ary_feed_suspend(feed);
 		come_and_go(test, "a");
