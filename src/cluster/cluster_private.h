@@ -88,6 +88,10 @@ struct ary_progress {
 	 * `goal_ms`. */
 	uint64_t goal_seq;
 	uint64_t goal_ms;
+	/* The goal's age at the last report that found it unreached, and the same for the goal
+	 * before. A new goal is too young to show a lag that lasts. */
+	uint64_t late_ms;
+	uint64_t former_late_ms;
 };
 
 /* The last ping that the leader has sent to a follower. */

@@ -141,6 +141,22 @@ static bool read_progress(struct ary_bytes body, struct ary_progress *out)
 	return !wire.is_bad;
 }
 
+/* Returns the seq that the leader had applied when it sent PROGRESS; 0: unknown. */
+static uint64_t leader_seq(const struct ary_progress *progress)
+{
+	size_t position = find_member(progress, progress->leader);
+
+	return position < ARY_MEMBERS_MAX ? progress->seqs[position] : 0;
+}
+
+/* Returns the lag of this follower, which has applied SEQ. */
+static uint64_t lag_ms(const struct ary_progress *progress, uint64_t seq, uint64_t now_ms)
+{
+	if (seq >= progress->goal_seq)
+		return seq < leader_seq(progress) ? progress->late_ms : 0;
+	return ary_max_u64(ary_less_u64(now_ms, progress->goal_ms), progress->former_late_ms);
+}
+
 bool ary_cluster_handle_progress(struct ary_cluster *cluster, size_t from, struct ary_bytes body)
 {
 	struct ary_progress received = {.broadcast_ms = 0};
@@ -152,10 +168,10 @@ bool ary_cluster_handle_progress(struct ary_cluster *cluster, size_t from, struc
 		ary_cluster_leave(cluster);
 	if (!read_progress(body, &received))
 		return false;
-	size_t position = find_member(&received, leader);
-	uint64_t goal = position < ARY_MEMBERS_MAX ? received.seqs[position] : 0;
 	ary_mutex_lock(&cluster->lock);
 	struct ary_progress *progress = &cluster->progress;
+	uint64_t now_ms = ary_cluster_now_ms(cluster);
+	uint64_t late_ms = lag_ms(progress, seq, now_ms);
 	memcpy(progress->ids, received.ids, sizeof(received.ids));
 	memcpy(progress->seqs, received.seqs, sizeof(received.seqs));
 	memcpy(progress->skipped, received.skipped, sizeof(received.skipped));
@@ -166,9 +182,11 @@ bool ary_cluster_handle_progress(struct ary_cluster *cluster, size_t from, struc
 	/* `goal_seq` is a seq that the leader had applied at `goal_ms`. Keep both until this node
 	 * has applied that seq too, so that the age of `goal_ms` is this node's lag. */
 	if (seq >= progress->goal_seq) {
-		progress->goal_seq = goal;
-		progress->goal_ms = ary_monotonic_ms(cluster->options.env);
+		progress->goal_seq = leader_seq(progress);
+		progress->goal_ms = now_ms;
+		progress->former_late_ms = late_ms;
 	}
+	progress->late_ms = now_ms - progress->goal_ms;
 	ary_mutex_unlock(&cluster->lock);
 	return true;
 }
@@ -394,8 +412,8 @@ void ary_cluster_describe(struct ary_cluster *cluster, struct ary_cluster_state 
 	out->is_catching_up = !cluster->view.is_leader &&
 			      out->seq < atomic_load(&cluster->missed_seq);
 	out->elections = cluster->elections;
-	if (!cluster->view.is_leader && out->seq < progress->goal_seq)
-		out->lag_ms = now_ms - progress->goal_ms;
+	if (!cluster->view.is_leader)
+		out->lag_ms = lag_ms(progress, out->seq, now_ms);
 	/* Until the members are known, list the nodes of --peers. */
 	bool is_known = store != NULL && cluster->view.term != 0;
 	for (size_t peer = 0; peer < ARY_PEERS_MAX && out->count < ARY_MEMBERS_MAX; peer++) {

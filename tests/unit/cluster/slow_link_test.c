@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a follower counts pings only while the leader's data channel delivers, and takes no time
  * from a message that pings have overtaken. Its reads wait for entries that are on their way, but
- * never without a confirmation. The election timeout follows the link. */
+ * never without a confirmation. The election timeout follows the link. A lasting lag shows. */
 /* Tier: tsan */
 #include <stdio.h>
 #include <unistd.h>
@@ -9,6 +9,7 @@
 #include "cluster/cluster_private.h"
 #include "lib/store/fixture.h"
 #include "lib/test.h"
+#include "store/core/visibility.h"
 
 enum { LEADER = 1, LEADER_ID = 7, TERM = 2, ELECTION_MS = 500, TIMEOUT_MS = 2000 };
 
@@ -265,4 +266,37 @@ TEST(a_read_waits_for_entries_for_a_minute_at_most)
 	assert_int_equal(read.status, ARY_BUSY);
 	receive_entries_for(1);
 	assert_int_equal(read.status, ARY_NOT_LEADER);
+}
+
+/* The leader reports that it has COUNT writes more than this node. */
+static void report_ahead(uint64_t count)
+{
+	deliver_numbers(ARY_FRAME_PROGRESS,
+			(uint64_t[]){LEADER_ID, ary_visibility_seq(test.store) + count}, 2);
+}
+
+static uint64_t lag_ms(void)
+{
+	struct ary_cluster_state state;
+
+	ary_cluster_describe(cluster, &state);
+	return state.lag_ms;
+}
+
+TEST(a_lag_outlasts_an_old_goal_until_the_follower_has_caught_up)
+{
+	store_test_set(&test, "key", "the first seq");
+	report_ahead(1);
+	pass_ms(9000);
+	report_ahead(2);
+	store_test_set(&test, "key", "the first goal");
+	assert_int_equal(lag_ms(), 9000);
+	report_ahead(1);
+	pass_ms(3000);
+	report_ahead(1);
+	assert_int_equal(lag_ms(), 9000);
+	store_test_set(&test, "key", "the second goal");
+	assert_int_equal(lag_ms(), 0);
+	report_ahead(1);
+	assert_int_equal(lag_ms(), 0);
 }
