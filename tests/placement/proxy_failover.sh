@@ -73,6 +73,11 @@ stuck_writer=$!
 set_route "$url_b" b/ "$mock/busy/b"
 curl -sS -X PUT -d x "$url_b/keys/b/1" >busy_write &
 busy_writer=$!
+curl -sS "$url_b/keys/b/2" >busy_read &
+busy_reader=$!
+set_route "$url_b" l/ "$mock/busy/l" "$mock/works/l"
+curl -sS "$url_b/keys/l/1" >/dev/null &
+hasty_reader=$!
 
 # ---- A dead address, a foreign store and an emptied one come before the owner ----
 dead=http://127.0.0.1:1
@@ -159,7 +164,7 @@ is_problem no-leader
 arrivals /keys/p/long 1
 
 # ---- After a timeout, requests begin elsewhere ----
-wait "$reader" "$writer" "$deleter" "$stuck_writer" "$busy_writer"
+wait "$reader" "$writer" "$deleter" "$stuck_writer" "$busy_writer" "$busy_reader" "$hasty_reader"
 check "a read goes on" grep -qx mock frozen_read
 check "a write goes on after a ping" grep -qx mock frozen_write
 arrivals '^GET /frozen/w/livez' 1
@@ -168,6 +173,8 @@ check "a write that has arrived does not" grep -q outcome-unknown stuck_write
 arrivals /keys/s/1 1
 check "a write waits for a node that answers pings" grep -qx mock busy_write
 arrivals /keys/b/1 1
+check "so does a read that has no other address" grep -qx mock busy_read
+arrivals '^GET /busy/l/livez' 0
 check "the delete of a prefix goes on" grep -qx mock frozen_delete
 arrivals '^GET /frozen/d/livez' 1
 arrivals '^DELETE ' 1

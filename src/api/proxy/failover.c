@@ -151,6 +151,7 @@ static bool compose_request(const struct job *job, struct ary_bytes path,
 	attempt->has_body = request->has_body;
 	attempt->body_bytes = request->body_bytes;
 	attempt->timeout_ms = request->timeout_ms;
+	attempt->is_last_attempt = job->tried == job->count;
 	return ary_buf_append(&attempt->target, ary_buf_view(&request->target)) &&
 	       append_fields(job, path, &attempt->fields);
 }

@@ -32,7 +32,7 @@ enum {
 	/* That time for a ping, unless the address is the last to try. It is shorter, so that the
 	 * write still succeeds in time for a shard that has proxied it to this one. */
 	ARY_FAILOVER_PING_MS = 3000,
-	/* How long pings can prolong a silent write. They prove no progress: behind a gateway,
+	/* How long pings can prolong a silent request. They prove no progress: behind a gateway,
 	 * another node may answer them. */
 	ARY_FAILOVER_BUSY_MS = 120000,
 };

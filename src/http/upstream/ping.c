@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* Tells a busy shard from a frozen one. A cluster on slow links may need a minute to commit a large
  * write and the writes behind it, and sends nothing meanwhile. So a silent write goes on while its
- * address answers GET /livez, and its client waits. All writes to one address share a ping. */
+ * address answers GET /livez, and its client waits. So does a read, which a lagging follower holds
+ * for up to a minute, unless another address is left. All requests to one address share a ping. */
 #include "api/proxy/failover.h"
 #include "api/proxy/proxy_headers.h"
 #include "http/upstream/client_private.h"
@@ -9,12 +10,13 @@
 /* A ping begins this long before a timeout, or up to a second later. */
 enum { LEAD_MS = ARY_FAILOVER_PING_MS + 500 };
 
-static bool is_waiting_write(const struct ary_upstream_transfer *transfer)
+static bool may_wait(const struct ary_upstream_transfer *transfer)
 {
 	const struct ary_upstream_request *request = &transfer->request;
 	uint64_t waited_ms = transfer->loop->now_ms - transfer->active_ms;
 
-	return transfer->turn == ARY_TURN_UPSTREAM && !ary_upstream_is_read(request) &&
+	return transfer->turn == ARY_TURN_UPSTREAM &&
+	       (!ary_upstream_is_read(request) || request->is_last_attempt) &&
 	       transfer->times_sent > 0 && !transfer->has_begun &&
 	       waited_ms < ARY_FAILOVER_BUSY_MS &&
 	       (request->call == NULL || !ary_call_is_abandoned(request->call, waited_ms));
@@ -33,7 +35,7 @@ static void end_ping(void *context)
 
 	for (struct ary_upstream_transfer *transfer = LIST_FIRST(&loop->transfers);
 	     transfer != NULL && ping->request.status == 200; transfer = LIST_NEXT(transfer, link))
-		if (is_waiting_write(transfer) && have_same_url(transfer, ping))
+		if (may_wait(transfer) && have_same_url(transfer, ping))
 			transfer->alive_ms = loop->now_ms;
 	LIST_REMOVE(ping, ping_link);
 	ary_upstream_transfer_detach(ping);
@@ -42,7 +44,7 @@ static void end_ping(void *context)
 
 static bool needs_ping(const struct ary_upstream_transfer *transfer)
 {
-	if (!is_waiting_write(transfer) || transfer->request.timeout_ms <= LEAD_MS ||
+	if (!may_wait(transfer) || transfer->request.timeout_ms <= LEAD_MS ||
 	    ary_upstream_transfer_silent_ms(transfer) + LEAD_MS < transfer->request.timeout_ms)
 		return false;
 	for (const struct ary_upstream_transfer *ping = LIST_FIRST(&transfer->loop->pings);
