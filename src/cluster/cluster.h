@@ -156,7 +156,8 @@ void ary_cluster_describe(struct ary_cluster *cluster, struct ary_cluster_state 
 bool ary_cluster_has_full_disk(const struct ary_cluster_state *state);
 
 /* Leadership transfer for a shutdown: if this node is the leader, lets its followers catch up, and
- * then makes another voter the leader. Waits at most TIMEOUT_MS for the new leader. */
+ * then makes another voter the leader. Waits at most 2 s for the new leader. The writes that a
+ * slow link still carries get up to TIMEOUT_MS. */
 void ary_cluster_transfer_leadership(struct ary_cluster *cluster, uint64_t timeout_ms);
 
 #endif

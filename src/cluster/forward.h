@@ -45,7 +45,8 @@ struct ary_forwards {
 	struct ary_cluster *cluster;
 	/* On the leader: how many writes of each peer it is receiving or has not answered yet. */
 	_Atomic size_t held[ARY_PEERS_MAX];
-	struct ary_mutex lock; /* guards the fields below */
+	_Atomic uint64_t received; /* how many writes of peers have begun to arrive */
+	struct ary_mutex lock;	   /* guards the fields below */
 	/* writes that wait for a leader, or until fewer bytes are in flight */
 	struct ary_forward_list waiting;
 	struct ary_forward_list sent; /* writes that the leader has not answered yet */

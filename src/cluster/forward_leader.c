@@ -309,6 +309,7 @@ bool ary_forwards_handle_write(struct ary_forwards *forwards, size_t peer,
 	forwarded->forwards = forwards;
 	forwarded->from = peer;
 	atomic_fetch_add(&forwards->held[peer], 1);
+	atomic_fetch_add(&forwards->received, 1);
 	forwarded->id = ary_wire_number(&wire);
 	body->start = wire.rest;
 	bool has_head = ary_write_codec_read_head(&wire, &forwarded->head);

@@ -3,7 +3,10 @@
  * index. So the nodes catch up before they stop, in whichever order they get their signals:
  * - A follower waits for the leader's commit index, by ReadIndex.
  * - The leader waits until its followers have its commit index, and only then transfers leadership.
- *   The next leader may be stopping too, and then sends them nothing. */
+ *   The next leader may be stopping too, and then sends them nothing.
+ *
+ * A former leader then refuses the forwarded writes that still arrive, so that their nodes retry
+ * them. If it closed the connections at once, their outcome would be unknown. */
 #include <inttypes.h>
 
 #include "base/diag.h"
@@ -17,6 +20,12 @@ enum {
 	/* A leadership transfer gives up when no successor has been reachable for this long. The
 	 * delay leaves time for a reconnect. */
 	NO_SUCCESSOR_MS = 500,
+	/* How long a leadership transfer may take, and how long a group commit may stall before. */
+	TRANSFER_MS = 2000,
+	/* No more forwarded writes are expected after this many round trips without one. Between
+	 * two writes, there is also time for a TCP retransmission. */
+	QUIET_RTTS = 4,
+	RETRANSMIT_MS = 250,
 };
 
 /* ---- The leader ---- */
@@ -83,25 +92,36 @@ static uint64_t transfer_deadline_ms(const struct ary_cluster *cluster, uint64_t
 				    : end_ms;
 }
 
-void ary_cluster_transfer_leadership(struct ary_cluster *cluster, uint64_t timeout_ms)
+/* Waits while the running group commit makes progress, at most until END_MS. */
+static void await_group(struct ary_cluster *cluster, struct ary_store *store, uint64_t end_ms)
 {
-	struct ary_store *store = ary_cluster_enter(cluster);
+	uint64_t seq = ary_visibility_seq(store);
 
-	if (store == NULL)
-		return;
-	if (is_leading(cluster))
-		await_followers(cluster, store);
-	uint64_t now_ms = ary_monotonic_ms(cluster->options.env);
-	uint64_t end_ms = now_ms + timeout_ms;
+	while (ary_visibility_seq(store) == seq && is_leading(cluster)) {
+		uint64_t since_ms = atomic_load(&cluster->uncommitted_ms);
+
+		if (since_ms == 0 ||
+		    ary_cluster_now_ms(cluster) >= ary_min_u64(since_ms + TRANSFER_MS, end_ms))
+			return;
+		ary_thread_sleep(CATCH_UP_POLL_MS);
+	}
+}
+
+/* The transfer can begin only after the running group commit, which may last until GROUP_END_MS. */
+static void step_down(struct ary_cluster *cluster, struct ary_store *store, uint64_t group_end_ms)
+{
 	atomic_store(&cluster->no_successor_ms, 0);
 	ary_mutex_lock(&cluster->lock);
 	bool is_leader = cluster->view.is_leader;
 	cluster->is_stepping_down = is_leader;
 	ary_mutex_unlock(&cluster->lock);
 	ary_replicator_wake(store);
+	await_group(cluster, store, group_end_ms);
+	uint64_t now_ms = ary_cluster_now_ms(cluster);
+	uint64_t end_ms = now_ms + TRANSFER_MS;
 	ary_mutex_lock(&cluster->lock);
 	/* The transfer is complete when this node has heard from the new leader. */
-	uint64_t due_ms = end_ms;
+	uint64_t due_ms = transfer_deadline_ms(cluster, end_ms);
 	while (is_leader && (cluster->view.is_leader || cluster->view.leader == 0) &&
 	       now_ms < due_ms) {
 		(void)ary_cond_wait_ms(&cluster->changed, &cluster->lock, due_ms - now_ms);
@@ -109,6 +129,44 @@ void ary_cluster_transfer_leadership(struct ary_cluster *cluster, uint64_t timeo
 		now_ms = ary_monotonic_ms(cluster->options.env);
 	}
 	ary_mutex_unlock(&cluster->lock);
+}
+
+/* Waits until forwarded writes stop arriving at this former leader, at most until END_MS. */
+static void await_forwarded(struct ary_cluster *cluster, uint64_t end_ms)
+{
+	struct ary_forwards *forwards = &cluster->forwards;
+	uint64_t count = atomic_load(&forwards->received);
+	uint64_t quiet_ms = 0;
+
+	for (size_t peer = 0; peer < ary_peers_count(cluster->peers); peer++)
+		quiet_ms =
+			ary_max_u64(quiet_ms, QUIET_RTTS * ary_peers_rtt_ms(cluster->peers, peer));
+	uint64_t due_ms = ary_cluster_now_ms(cluster) + quiet_ms;
+	do {
+		uint64_t before = count;
+
+		ary_thread_sleep(CATCH_UP_POLL_MS);
+		count = atomic_load(&forwards->received);
+		bool is_active = count != before;
+		for (size_t peer = 0; peer < ARY_PEERS_MAX; peer++)
+			is_active = is_active || atomic_load(&forwards->held[peer]) > 0;
+		if (is_active)
+			due_ms = ary_cluster_now_ms(cluster) + quiet_ms + RETRANSMIT_MS;
+	} while (ary_cluster_now_ms(cluster) < ary_min_u64(due_ms, end_ms));
+}
+
+void ary_cluster_transfer_leadership(struct ary_cluster *cluster, uint64_t timeout_ms)
+{
+	uint64_t end_ms = ary_cluster_now_ms(cluster) + timeout_ms;
+	struct ary_store *store = ary_cluster_enter(cluster);
+
+	if (store == NULL)
+		return;
+	if (is_leading(cluster))
+		await_followers(cluster, store);
+	step_down(cluster, store, end_ms);
+	if (!is_leading(cluster))
+		await_forwarded(cluster, end_ms);
 	ary_cluster_leave(cluster);
 }
 

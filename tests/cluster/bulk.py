@@ -8,6 +8,7 @@ import json
 import os
 import pathlib
 import secrets
+import signal
 import time
 from concurrent.futures import ThreadPoolExecutor
 
@@ -120,6 +121,19 @@ def lag(cluster, node):
     cluster.start_clients(node)
 
 
+def stop_leader(cluster, node):
+    """The leader gets SIGTERM while the link carries a transaction of NODE, which must succeed."""
+    cluster.stop_clients([cluster.leader])
+    goal = cluster.network.bytes_sent(node.number) + MB // 5
+    reply = ThreadPoolExecutor().submit(transact, 3 * MB, cluster, node)
+    cluster.wait_for("the node sends", lambda: cluster.network.bytes_sent(node.number) > goal)
+    cluster.may_fail.set()
+    with timed(cluster, "stop"):
+        cluster.kill(cluster.leader, signal.SIGTERM)
+    reply.result()
+    cluster.nodes.remove(cluster.leader)
+
+
 # ---- A leader that cannot replicate ----
 
 def freeze(_cluster, leader, _followers):
@@ -171,6 +185,7 @@ WORKLOADS = {
     "catch-up": (catch_up, ["follower"]),
     "reroute": (reroute, ["follower"]),
     "lag": (lag, ["follower"]),
+    "stop": (stop_leader, ROLES),
     "transaction": (functools.partial(transact, 3 * MB), ROLES),
     "put-1mb": (functools.partial(put, MB), ROLES),
     "frozen": (functools.partial(fail_over, freeze), ["leader"]),

@@ -205,8 +205,8 @@ class Cluster:
             seconds = max((one.slowest[kind] for one in self.clients), default=0)
             self.findings.figures.append(f"slowest {kind} {seconds:.2f} s")
 
-    def kill(self, server):
-        problem = server.end(signal.SIGKILL)
+    def kill(self, server, how=signal.SIGKILL):
+        problem = server.end(how)
         if problem:
             self.findings.errors.append(problem)
 

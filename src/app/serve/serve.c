@@ -41,8 +41,6 @@
 enum {
 	/* How often to check whether another process has released the port or the directory. */
 	POLL_MS = 50,
-	/* How long a shutdown waits for the leadership transfer. */
-	LEADER_TRANSFER_MS = 2000,
 	/* The minimum time that clients get at shutdown to read the last replies. */
 	LAST_REPLIES_MS = 1000,
 	/* Pause between retries while disk space, memory or descriptors are lacking. */
@@ -406,7 +404,8 @@ static enum ary_exit stop_serving(struct serve *serve)
 	ary_server_quiesce(serve->server);
 	ary_server_await_bodies(serve->server, timeout_ms);
 	if (serve->cluster != NULL)
-		ary_cluster_transfer_leadership(serve->cluster, LEADER_TRANSFER_MS);
+		ary_cluster_transfer_leadership(serve->cluster,
+						ary_less_u64(end_ms, ary_command_now_ms()));
 	ary_replica_close_gate(serve->replica);
 	ary_cache_stop(serve->store);
 	/* Wait for all pending writes, even past the timeout: their requests need a result. */
