@@ -254,6 +254,8 @@ enum ary_exit ary_cmd_health(const struct ary_config *config)
 		return ary_complain(ARY_EXIT_MISS, "not ready: %s", err.text);
 	/* Bypass HTTP proxies: the check is about this server, not about a proxy. */
 	server.direct = true;
+	if (!config->is_set[ARY_OPTION_health_timeout_ms])
+		ary_endpoint_prefetch(&server, NULL, NULL);
 	code = probe_ready(&server);
 	ary_endpoint_close(&server);
 	return code;

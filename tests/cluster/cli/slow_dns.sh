@@ -18,8 +18,11 @@ check "node 1 is ready" wait_for are_ready 1
 
 "$work/slow_dns" lock --server http://one.test:7171 job -- true &
 locking=$!
+"$work/slow_dns" health --server http://one.test:7171 &
+probing=$!
 check "cluster shows the nodes" "$work/slow_dns" cluster --server http://one.test:7171
 check "lock runs its command" wait "$locking"
+check "health finds the node ready" wait "$probing"
 
 # With any other name, the node would listen on all interfaces.
 awaited_event=waiting_for_machine aryavarth=$work/slow_dns start 2 \
