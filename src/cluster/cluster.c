@@ -62,12 +62,12 @@ uint64_t ary_cluster_peer_bytes(const struct ary_cluster *cluster)
 	return cap / 2 / (ary_max_u64(ary_peers_count(cluster->peers), 2) - 1);
 }
 
-bool ary_cluster_computes_updates(struct ary_cluster *cluster, size_t peer)
+static bool computes_updates(struct ary_cluster *cluster, size_t peer)
 {
 	ary_mutex_lock(&cluster->lock);
-	bool computes_updates = cluster->hellos[peer].last_op >= ARY_WRITE_UPDATE;
+	bool computes = cluster->hellos[peer].last_op >= ARY_WRITE_UPDATE;
 	ary_mutex_unlock(&cluster->lock);
-	return computes_updates;
+	return computes;
 }
 
 bool ary_cluster_lacks(struct ary_cluster *cluster, size_t peer, enum ary_protocol protocol)
@@ -76,6 +76,27 @@ bool ary_cluster_lacks(struct ary_cluster *cluster, size_t peer, enum ary_protoc
 	bool lacks = cluster->hellos[peer].is_known && cluster->hellos[peer].protocol < protocol;
 	ary_mutex_unlock(&cluster->lock);
 	return lacks;
+}
+
+bool ary_cluster_lacks_quota(struct ary_cluster *cluster, size_t peer,
+			     const struct ary_write *write)
+{
+	while (write != NULL && write->quota.size == 0)
+		write = write->batch_next;
+	return write != NULL && ary_cluster_lacks(cluster, peer, ARY_PROTOCOL_QUOTA);
+}
+
+const char *ary_cluster_why_no_update(struct ary_cluster *cluster, size_t peer,
+				      const struct ary_write *write)
+{
+	if (write->op != ARY_WRITE_UPDATE)
+		return NULL;
+	if (!computes_updates(cluster, peer))
+		return "the leader runs an older version, without increments and patches";
+	if (write->is_batch && ary_cluster_lacks(cluster, peer, ARY_PROTOCOL_FENCE))
+		return "the leader runs an older version, which cannot fence increments and "
+		       "patches";
+	return NULL;
 }
 
 struct ary_store *ary_cluster_enter(struct ary_cluster *cluster)

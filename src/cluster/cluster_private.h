@@ -27,7 +27,8 @@ enum ary_protocol {
 	ARY_PROTOCOL_QUOTA = 2,	  /* decides the `quota` of a forwarded write */
 	ARY_PROTOCOL_FENCE = 3,	  /* takes a forwarded update in a batch with a Check */
 	ARY_PROTOCOL_CONTROL = 4, /* accepts a control channel, and pings */
-	ARY_PROTOCOL_LATEST = ARY_PROTOCOL_CONTROL,
+	ARY_PROTOCOL_ORDER = 5,	  /* sends the `position` of a forwarded write */
+	ARY_PROTOCOL_LATEST = ARY_PROTOCOL_ORDER,
 };
 
 /* What a peer has said about itself in its HELLO frame. */
@@ -236,8 +237,13 @@ size_t ary_cluster_peer_of(struct ary_cluster *cluster, uint64_t id);
  * and once for its forwarded writes. UINT64_MAX: there is no cap. */
 uint64_t ary_cluster_peer_bytes(const struct ary_cluster *cluster);
 
-/* Whether PEER, as the leader, understands a forwarded ARY_WRITE_UPDATE. */
-bool ary_cluster_computes_updates(struct ary_cluster *cluster, size_t peer);
+/* Whether WRITE or the rest of its batch has a quota that PEER, the leader, cannot decide. */
+bool ary_cluster_lacks_quota(struct ary_cluster *cluster, size_t peer,
+			     const struct ary_write *write);
+
+/* Returns why PEER, the leader, cannot compute WRITE. NULL: it can, or WRITE is no update. */
+const char *ary_cluster_why_no_update(struct ary_cluster *cluster, size_t peer,
+				      const struct ary_write *write);
 
 /* Whether the last HELLO of PEER states an earlier version than PROTOCOL. False if PEER is this
  * node, or has sent no HELLO. */

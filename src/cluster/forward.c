@@ -6,10 +6,12 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/memory/charge.h"
 #include "base/memory/memory.h"
 #include "base/number.h"
 #include "cluster/cluster_private.h"
 #include "cluster/transport/write_codec.h"
+#include "store/commit/overtake.h"
 #include "store/core/upload.h"
 
 enum {
@@ -21,6 +23,8 @@ enum {
 	REPLY_TIMEOUT_MS = 10000,
 	/* Backpressure: with this many bytes unanswered, further writes wait on this node. */
 	SENT_BYTES_MAX = 4 << 20,
+	/* Overtaking writes have a window of their own, in which they count this many times. */
+	OVERTAKING_WEIGHT = 4,
 };
 
 /* A write that a client sent to this node, on its way to the leader. */
@@ -33,6 +37,7 @@ struct ary_forward {
 	uint64_t begun_ms;
 	uint64_t term; /* in which the write was last dispatched */
 	struct ary_read confirmation;
+	struct ary_forward_load *load; /* in which the write counts while it is sent */
 	/* Set once the write has been sent: */
 	uint64_t id;
 	size_t to; /* the peer to which it was sent */
@@ -223,12 +228,15 @@ static bool is_of_old_leader(const struct ary_write *write, uint64_t term)
 	return ary_upload_tag(write->upload) != term;
 }
 
-/* Whether this node and the leader have memory for another write in flight. */
-static bool has_room_locked(const struct ary_forwards *forwards) ARY_REQUIRES(&forwards->lock)
+/* Whether this node and the leader have memory for another write of LOAD in flight. */
+static bool has_room_locked(const struct ary_forwards *forwards,
+			    const struct ary_forward_load *load) ARY_REQUIRES(&forwards->lock)
 {
-	return forwards->sent_bytes <
+	uint64_t weight = load == &forwards->overtaking ? OVERTAKING_WEIGHT : 1;
+
+	return weight * load->bytes <
 		       ary_min_u64(SENT_BYTES_MAX, ary_memory_cap(ARY_MEMORY_PEERS) / 2) &&
-	       ary_write_codec_decoded_bytes(forwards->sent_bytes, forwards->sent_writes) <=
+	       weight * ary_write_codec_decoded_bytes(load->bytes, load->writes) <=
 		       forwards->window_bytes;
 }
 
@@ -247,7 +255,7 @@ static bool send_first_locked(struct ary_forwards *forwards, size_t peer, uint64
 	size_t start;
 
 	bool is_probe = term != forwards->ready_term;
-	if (!has_room_locked(forwards) || !ary_peers_is_connected(peers, peer) ||
+	if (!has_room_locked(forwards, forward->load) || !ary_peers_is_connected(peers, peer) ||
 	    (is_probe && forwards->probe_id != 0 && forwards->probe_term == term))
 		return false;
 	bool done = ary_frame_begin(&frame, ARY_FRAME_WRITE, &start) &&
@@ -267,36 +275,13 @@ static bool send_first_locked(struct ary_forwards *forwards, size_t peer, uint64
 		}
 		forward->sent_ms = now_ms(forwards);
 		forward->deadline_ms = UINT64_MAX;
-		forwards->sent_bytes += forward->bytes;
-		forwards->sent_writes += ary_write_codec_count(forward->write);
+		forward->load->bytes += forward->bytes;
+		forward->load->writes += ary_write_codec_count(forward->write);
 		TAILQ_REMOVE(&forwards->waiting, forward, link);
 		TAILQ_INSERT_TAIL(&forwards->sent, forward, link);
 	}
 	ary_buf_release(&frame);
 	return done;
-}
-
-/* Whether WRITE or the rest of its batch has a quota that PEER, the leader, cannot decide. */
-static bool has_unknown_quota(struct ary_cluster *cluster, size_t peer,
-			      const struct ary_write *write)
-{
-	while (write != NULL && write->quota.size == 0)
-		write = write->batch_next;
-	return write != NULL && ary_cluster_lacks(cluster, peer, ARY_PROTOCOL_QUOTA);
-}
-
-/* Returns why PEER, the leader, cannot compute WRITE. NULL: it can, or WRITE is no update. */
-static const char *why_update_is_unknown(struct ary_cluster *cluster, size_t peer,
-					 const struct ary_write *write)
-{
-	if (write->op != ARY_WRITE_UPDATE)
-		return NULL;
-	if (!ary_cluster_computes_updates(cluster, peer))
-		return "the leader runs an older version, without increments and patches";
-	if (write->is_batch && ary_cluster_lacks(cluster, peer, ARY_PROTOCOL_FENCE))
-		return "the leader runs an older version, which cannot fence increments and "
-		       "patches";
-	return NULL;
 }
 
 /* Submits or forwards the first waiting write. False: there is none, or it must keep waiting. */
@@ -313,8 +298,10 @@ static bool dispatch_first_locked(struct ary_forwards *forwards) ARY_REQUIRES(&f
 	bool is_old = peer != SIZE_MAX && is_of_old_leader(forward->write, view.term);
 	bool is_remote = peer != SIZE_MAX && peer != forwards->cluster->options.peers.self;
 	const char *unknown =
-		is_remote ? why_update_is_unknown(forwards->cluster, peer, forward->write) : NULL;
-	bool lacks_quotas = is_remote && has_unknown_quota(forwards->cluster, peer, forward->write);
+		is_remote ? ary_cluster_why_no_update(forwards->cluster, peer, forward->write)
+			  : NULL;
+	bool lacks_quotas = is_remote &&
+			    ary_cluster_lacks_quota(forwards->cluster, peer, forward->write);
 	bool is_refused = is_old || unknown != NULL || lacks_quotas;
 	if (!is_refused && !view.is_leader)
 		return is_remote && send_first_locked(forwards, peer, view.term);
@@ -353,6 +340,26 @@ static void pump(struct ary_forwards *forwards)
 	ary_mutex_unlock(&forwards->lock);
 }
 
+/* Queues FORWARD. A small write overtakes the writes that wait for the window. */
+static void enqueue_locked(struct ary_forwards *forwards, struct ary_forward *forward)
+	ARY_REQUIRES(&forwards->lock)
+{
+	bool overtakes = forwards->ordinary.bytes > ARY_CHARGE_SMALL_BYTES &&
+			 !has_room_locked(forwards, &forwards->ordinary) &&
+			 has_room_locked(forwards, &forwards->overtaking) &&
+			 ary_overtake_is_allowed(forward->write);
+
+	for (const struct ary_forward *other = TAILQ_FIRST(&forwards->waiting);
+	     overtakes && other != NULL; other = TAILQ_NEXT(other, link))
+		overtakes = !ary_overtake_shares_key(forward->write, other->write);
+	if (overtakes) {
+		forward->load = &forwards->overtaking;
+		TAILQ_INSERT_HEAD(&forwards->waiting, forward, link);
+	} else {
+		TAILQ_INSERT_TAIL(&forwards->waiting, forward, link);
+	}
+}
+
 void ary_forwards_propose(struct ary_forwards *forwards, struct ary_write *write)
 {
 	struct ary_forward *forward = ARY_NEW(struct ary_forward);
@@ -360,6 +367,7 @@ void ary_forwards_propose(struct ary_forwards *forwards, struct ary_write *write
 
 	forward->forwards = forwards;
 	forward->write = write;
+	forward->load = &forwards->ordinary;
 	forward->done = write->done;
 	forward->context = write->context;
 	forward->begun_ms = now_ms(forwards);
@@ -371,7 +379,7 @@ void ary_forwards_propose(struct ary_forwards *forwards, struct ary_write *write
 	if (is_direct)
 		forwards->probe_id = 0;
 	else
-		TAILQ_INSERT_TAIL(&forwards->waiting, forward, link);
+		enqueue_locked(forwards, forward);
 	ary_mutex_unlock(&forwards->lock);
 	if (is_direct)
 		submit_locally(forward);
@@ -406,8 +414,8 @@ static void take_sent_locked(struct ary_forwards *forwards, struct ary_forward *
 	ARY_REQUIRES(&forwards->lock)
 {
 	TAILQ_REMOVE(&forwards->sent, forward, link);
-	forwards->sent_bytes -= forward->bytes;
-	forwards->sent_writes -= ary_write_codec_count(forward->write);
+	forward->load->bytes -= forward->bytes;
+	forward->load->writes -= ary_write_codec_count(forward->write);
 	if (forward->id == forwards->probe_id)
 		forwards->probe_id = 0;
 }

@@ -14,7 +14,7 @@
  * no further write while that much is unanswered. The leader cannot just stop reading, because the
  * acknowledgements that would free its memory may come on the same connection. A transaction or
  * update may take far more than a window. It fails with BUSY if the leader has no memory for it, as
- * it would for the leader's own clients.
+ * it would for the leader's own clients. While the window is full, small writes get a quarter more.
  *
  * A result comes on the data channel, where a loss is noticed. If many entries are ahead of it, a
  * copy takes the control channel. So small writes stay quick at a follower that lags.
@@ -41,6 +41,12 @@ TAILQ_HEAD(ary_forward_list, ary_forward);
 
 SLIST_HEAD(ary_forwarded_upload_list, ary_forwarded_upload);
 
+/* The writes in flight that one window limits. */
+struct ary_forward_load {
+	uint64_t bytes;
+	uint64_t writes; /* counting each write of a batch */
+};
+
 struct ary_forwards {
 	struct ary_cluster *cluster;
 	/* On the leader: how many writes of each peer it is receiving or has not answered yet. */
@@ -49,9 +55,9 @@ struct ary_forwards {
 	struct ary_mutex lock;	   /* guards the fields below */
 	/* writes that wait for a leader, or until fewer bytes are in flight */
 	struct ary_forward_list waiting;
-	struct ary_forward_list sent; /* writes that the leader has not answered yet */
-	uint64_t sent_bytes;
-	uint64_t sent_writes;  /* in `sent`, counting each write of a batch */
+	struct ary_forward_list sent;	    /* writes that the leader has not answered yet */
+	struct ary_forward_load ordinary;   /* of `sent` */
+	struct ary_forward_load overtaking; /* the rest of `sent`; see store/commit/overtake.h */
 	uint64_t window_bytes; /* as the leader has last advertised it; UINT64_MAX: none */
 	uint64_t id;	       /* the id of the last write that was sent */
 	uint64_t start_id;     /* the initial value of `id`, before any write was sent */

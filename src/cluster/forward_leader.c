@@ -268,6 +268,9 @@ static void submit(struct forwarded_write *forwarded, struct ary_store *store)
 	/* The peer already limits how many bytes it sends, so exempt the write from the size limit
 	 * of the store's queue. */
 	first->is_bounded = true;
+	/* Any write of an earlier version may be a line of an import, and must not overtake. */
+	if (ary_cluster_lacks(forwarded->forwards->cluster, forwarded->from, ARY_PROTOCOL_ORDER))
+		first->position = 1;
 	if (ary_store_is_hung(store)) {
 		first->status = ary_fail(&first->error, ARY_READ_ONLY, ARY_HUNG_TEXT);
 		reply(forwarded, first);

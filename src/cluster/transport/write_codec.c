@@ -171,10 +171,13 @@ bool ary_write_codec_put(struct ary_buf *out, const struct ary_write *first, uin
 	if (first->op == ARY_WRITE_UPDATE)
 		return done && put_update(out, first->update);
 	/* Optional fields, which earlier program versions ignore. */
-	if (first->may_restore || first->following_bytes > 0)
-		done = done && ary_wire_put_number(out, first->may_restore ? 1 : 0);
-	return done &&
-	       (first->following_bytes == 0 || ary_wire_put_number(out, first->following_bytes));
+	const uint64_t optional[] = {first->may_restore, first->following_bytes, first->position};
+	size_t count = sizeof(optional) / sizeof(optional[0]);
+	while (count > 0 && optional[count - 1] == 0)
+		count--;
+	for (size_t i = 0; done && i < count; i++)
+		done = ary_wire_put_number(out, optional[i]);
+	return done;
 }
 
 /* Decodes the set of seqs of an If-Match or If-None-Match precondition. Stores the seqs at *SEQS,
@@ -251,6 +254,13 @@ static void read_by(struct ary_wire *wire, struct ary_decoded_write *write)
 		write->writes[i].by = by;
 }
 
+static void read_optional(struct ary_wire *wire, struct ary_write *first)
+{
+	first->may_restore = wire->rest.size > 0 && ary_wire_number(wire) != 0;
+	first->following_bytes = wire->rest.size > 0 ? ary_wire_number(wire) : 0;
+	first->position = wire->rest.size > 0 ? ary_wire_number(wire) : 0;
+}
+
 bool ary_write_codec_read_head(struct ary_wire *wire, struct ary_write_head *out)
 {
 	out->is_batch = ary_wire_number(wire) != 0;
@@ -299,10 +309,8 @@ enum ary_status ary_write_codec_read(struct ary_wire *wire, struct ary_decoded_w
 		unflatten(out);
 	if (out->writes[0].op == ARY_WRITE_UPDATE)
 		read_update(wire, out);
-	else if (!wire->is_bad && wire->rest.size > 0)
-		out->writes[0].may_restore = ary_wire_number(wire) != 0;
-	if (out->writes[0].op == ARY_WRITE_PART && !wire->is_bad && wire->rest.size > 0)
-		out->writes[0].following_bytes = ary_wire_number(wire);
+	else
+		read_optional(wire, out->writes);
 	if (!wire->is_bad)
 		return ARY_OK;
 	ary_write_codec_release(out);

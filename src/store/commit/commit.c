@@ -55,6 +55,7 @@
 #include "store/commit/append.h"
 #include "store/commit/expire.h"
 #include "store/commit/group.h"
+#include "store/commit/overtake.h"
 #include "store/commit/precondition.h"
 #include "store/commit/watermark_file.h"
 #include "store/commit/write_list.h"
@@ -205,6 +206,7 @@ struct taken {
 	 * whole group, and history queries expect the step right after it
 	 * (store/history/jumps.h). */
 	bool is_step_first;
+	size_t overtaking; /* how many writes overtake; if any do, the group has no others */
 };
 
 /* Returns TO_NS less FROM_NS; 0 if either time is unset (0), or TO_NS is not later. */
@@ -219,7 +221,8 @@ static uint64_t between_ns(uint64_t from_ns, uint64_t to_ns)
 static void take_from(struct ary_write_list *list, struct taken *taken, uint64_t *bytes,
 		      uint64_t bytes_max)
 {
-	while (list->count > 0) {
+	while (list->count > 0 &&
+	       (taken->overtaking == 0 || taken->writes.count < taken->overtaking)) {
 		uint64_t more = list->first->queue_bytes;
 		size_t all = taken->all + list->first->batch_count;
 		if ((*bytes > 0 && *bytes + more > bytes_max) ||
@@ -263,13 +266,19 @@ static uint64_t part_bytes_max_locked(const struct ary_store *store)
 
 /* Takes the writes of the next group off the queue. While ordinary writes are queued, at most every
  * second group has parts of large values. So an ordinary write waits for the parts of only one
- * group: the running group, or its own. Uploads of large values still make progress. */
-static struct taken take_locked(struct ary_store *store) ARY_REQUIRES(&store->queue.lock)
+ * group: the running group, or its own. Uploads of large values still make progress.
+ * If LAST, the group before, was slow to replicate, small writes get every second group. */
+static struct taken take_locked(struct ary_store *store, const struct taken *last)
+	ARY_REQUIRES(&store->queue.lock)
 {
+	static const uint64_t SLOW_NS = 100000000;
 	struct ary_queue *queue = &store->queue;
 	struct ary_committer *committer = &store->committer;
 	struct taken taken = {.is_step_first = store->is_replicated};
-	if (queue->writes.count == 0 || committer->group_parts == 0)
+	if (store->is_replicated && last->overtaking == 0 &&
+	    between_ns(committer->times.begun_ns, committer->times.synced_ns) >= SLOW_NS)
+		taken.overtaking = ary_overtake_reorder(&queue->writes);
+	if (taken.overtaking == 0 && (queue->writes.count == 0 || committer->group_parts == 0))
 		take_from(&queue->parts, &taken, &taken.part_bytes, part_bytes_max_locked(store));
 	take_from(&queue->writes, &taken, &taken.bytes, group_bytes_max(store));
 	if (taken.writes.count > 0) {
@@ -500,7 +509,7 @@ static void run(void *context)
 		queue->parts_due = false;
 		queue->replicator_due = false;
 		if (!is_stalled)
-			taken = take_locked(store);
+			taken = take_locked(store, &taken);
 		more = !queue->stopping || jobs != NULL || taken.writes.count > 0;
 		ary_mutex_unlock(&store->queue.lock);
 		if (parts_due && ary_parts_drop_due(store))

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a write that a leader has refused is retried, but neither for ever nor on a node that
  * has failed. A leader of an older version gets no write that it cannot decode. A follower keeps to
- * the leader's window, and waits for a leader that makes progress. */
+ * the leader's window, and waits for a leader that makes progress. Small writes overtake. */
 /* Tier: tsan */
 #include "cluster/forward.h"
 
@@ -175,6 +175,32 @@ TEST(writes_wait_for_the_window)
 	answer_last(ARY_CHANNEL_DATA, 2 * sizeof(*writes));
 	assert_int_equal(ary_forwards_count(&cluster->forwards), 4);
 	answer_last(ARY_CHANNEL_DATA, 0);
+	assert_int_equal(ary_forwards_count(&cluster->forwards), WRITES);
+	ary_forwards_peer_lost(&cluster->forwards, 1);
+	leave_silent_leader(fd);
+}
+
+TEST(small_writes_of_other_keys_pass_a_full_window_within_their_own)
+{
+	enum { WRITES = 8, LARGE = 2, IMPORT = 3 };
+	static const uint8_t large[8192];
+	static const char *const keys[WRITES] = {"a", "b", "b", "c", "d", "e", "f", "g"};
+	struct ary_write writes[WRITES];
+	int fd = follow_silent_leader();
+
+	cluster->forwards.window_bytes = 8 * sizeof(*writes);
+	for (size_t i = 0; i < WRITES; i++) {
+		writes[i] = (struct ary_write){.op = ARY_WRITE_SET,
+					       .key = ary_bytes_of(keys[i]),
+					       .value = {large, i < LARGE ? sizeof(large) : 1},
+					       .position = i == IMPORT,
+					       .done = count_answer};
+		ary_forwards_propose(&cluster->forwards, &writes[i]);
+		assert_int_equal(ary_forwards_count(&cluster->forwards),
+				 1 + (i > IMPORT) + (i > IMPORT + 1));
+	}
+	answer_last(ARY_CHANNEL_DATA, 0);
+	assert_int_equal(writes[IMPORT + 2].status, ARY_BUSY);
 	assert_int_equal(ary_forwards_count(&cluster->forwards), WRITES);
 	ary_forwards_peer_lost(&cluster->forwards, 1);
 	leave_silent_leader(fd);

@@ -440,3 +440,18 @@ TEST(results_of_other_writes_are_refused)
 	assert_false(ary_write_codec_read_result(&wire, &batch));
 	ary_buf_release(&text);
 }
+
+TEST(the_position_in_a_pipeline_comes_back)
+{
+	const struct ary_write write = {.op = ARY_WRITE_SET, .position = 7};
+	struct ary_decoded_write read;
+	struct ary_buf text = {0};
+
+	assert_true(ary_write_codec_put(&text, &write, 0));
+	struct ary_wire wire = {.rest = ary_buf_view(&text)};
+	assert_int_equal(ary_write_codec_read(&wire, &read), ARY_OK);
+	assert_int_equal(read.writes[0].position, 7);
+	assert_false(read.writes[0].may_restore);
+	ary_write_codec_release(&read);
+	ary_buf_release(&text);
+}
