@@ -5,6 +5,28 @@
 #include "base/number.h"
 #include "change/field_check.h"
 
+/* The command names that are accepted in lines without a checksum. */
+static const struct {
+	const char *name;
+	enum ary_change_op op;
+} commands[] = {
+	{"Set", ARY_CHANGE_SET},   {"set", ARY_CHANGE_SET},   {"Rm", ARY_CHANGE_RM},
+	{"rm", ARY_CHANGE_RM},	   {"Get", ARY_CHANGE_NONE},  {"get", ARY_CHANGE_NONE},
+	{"Expire", ARY_CHANGE_RM}, {"Part", ARY_CHANGE_PART}, {"Reset", ARY_CHANGE_RESET},
+	{"Mark", ARY_CHANGE_MARK},
+};
+
+bool ary_change_find_command(struct ary_bytes name, enum ary_change_op *out)
+{
+	for (size_t i = 0; i < sizeof(commands) / sizeof(commands[0]); i++) {
+		if (ary_bytes_equal(name, ary_bytes_of(commands[i].name))) {
+			*out = commands[i].op;
+			return true;
+		}
+	}
+	return false;
+}
+
 /* Reads `ttl`: a number of seconds, or a duration string such as "15m". */
 static enum ary_status read_ttl(const struct ary_fields *fields, uint64_t *out)
 {

@@ -13,4 +13,7 @@
 ARY_MUST_CHECK enum ary_status ary_change_read(const struct ary_fields *fields,
 					       enum ary_change_op op, struct ary_change *out);
 
+/* Sets *OUT to the command NAME of a line without a checksum. False: NAME is unknown. */
+bool ary_change_find_command(struct ary_bytes name, enum ary_change_op *out);
+
 #endif

@@ -9,37 +9,16 @@
 #include "change/field_check.h"
 #include "change/fields.h"
 #include "change/format_hint.h"
+#include "change/plain_line.h"
 #include "log/json_string.h"
 #include "log/record.h"
 #include "log/record_private.h"
-
-/* The command names that are accepted in lines without a checksum. */
-static const struct {
-	const char *name;
-	enum ary_change_op op;
-} commands[] = {
-	{"Set", ARY_CHANGE_SET},   {"set", ARY_CHANGE_SET},   {"Rm", ARY_CHANGE_RM},
-	{"rm", ARY_CHANGE_RM},	   {"Get", ARY_CHANGE_NONE},  {"get", ARY_CHANGE_NONE},
-	{"Expire", ARY_CHANGE_RM}, {"Part", ARY_CHANGE_PART}, {"Reset", ARY_CHANGE_RESET},
-	{"Mark", ARY_CHANGE_MARK},
-};
 
 /* The start of a line with seq 0. Only a change feed writes such lines; seqs in the log begin at
  * 1. */
 static const char feed_start[] = "{\"seq\":0,";
 
 static const struct ary_field_names prefix_field = {"prefix", "prefix_b64"};
-
-static bool find_command(struct ary_bytes name, enum ary_change_op *out)
-{
-	for (size_t i = 0; i < sizeof(commands) / sizeof(commands[0]); i++) {
-		if (ary_bytes_equal(name, ary_bytes_of(commands[i].name))) {
-			*out = commands[i].op;
-			return true;
-		}
-	}
-	return false;
-}
 
 /* Converts RECORD to a change with the command OP. */
 static struct ary_change change_of(const struct ary_record *record, enum ary_change_op op)
@@ -189,7 +168,7 @@ static enum ary_status decode_flat(const struct ary_fields *fields, struct ary_c
 		return status;
 	/* A user may have stripped seq and checksum from our own log, for example with jq. So the
 	 * names of control records are accepted here, too. */
-	if (!find_command(name, &op) && ary_record_op_of(name) == ARY_OP_UNKNOWN)
+	if (!ary_change_find_command(name, &op) && ary_record_op_of(name) == ARY_OP_UNKNOWN)
 		return ary_fields_refuse(fields, "cmd",
 					 ary_bytes_equal(name, ary_bytes_of("Check"))
 						 ? "is a command that only a batch can have: POST "
@@ -211,7 +190,7 @@ static enum ary_status decode_tagged(struct ary_fields *fields, json_t *root,
 	void *member = json_object_iter(root);
 	name = json_object_iter_key(member);
 	inner = json_object_iter_value(member);
-	if (!find_command(ary_bytes_of(name), &op))
+	if (!ary_change_find_command(ary_bytes_of(name), &op))
 		return ary_fail(fields->err, ARY_CORRUPT, "an unknown command");
 	if (!json_is_object(inner))
 		return ary_fields_refuse(fields, name, "is not an object");
@@ -325,8 +304,8 @@ static enum ary_status decode_object(struct ary_fields *fields, json_t *root, st
 					     : decode_tagged(fields, root, out);
 }
 
-enum ary_status ary_change_decode(struct ary_bytes line, struct ary_buf *scratch,
-				  struct ary_change *out, struct ary_error *err)
+enum ary_status ary_plain_line_decode_json(struct ary_bytes line, struct ary_buf *scratch,
+					   struct ary_change *out, struct ary_error *err)
 {
 	struct ary_fields fields = {.scratch = scratch,
 				    .err = err,
@@ -334,24 +313,8 @@ enum ary_status ary_change_decode(struct ary_bytes line, struct ary_buf *scratch
 				    .allow_nul = true};
 	const char *hint;
 	json_t *root = NULL;
-	enum ary_status status;
+	enum ary_status status = ary_fields_parse(line, &fields, &root);
 
-	scratch->size = 0;
-	if (ary_bytes_skip_space(line).size == 0) {
-		*out = (struct ary_change){.op = ARY_CHANGE_NONE};
-		return ARY_OK;
-	}
-	if (!is_feed_line(line) && ary_record_intact(line)) {
-		status = decode_log_line(line, scratch, out, err);
-		/* A Mark is parsed a second time below, because the record decoder ignores the
-		 * fields that a change feed adds to it. */
-		if (status != ARY_OK || out->op != ARY_CHANGE_MARK)
-			return status;
-		scratch->size = 0;
-	}
-	if (!ary_buf_reserve(scratch, line.size))
-		return ary_fail(err, ARY_NO_MEMORY, "no memory to decode a line");
-	status = ary_fields_parse(line, &fields, &root);
 	if (status == ARY_OK && json_is_object(root)) {
 		status = decode_object(&fields, root, line, out);
 	} else if (status != ARY_NO_MEMORY) {
@@ -362,6 +325,30 @@ enum ary_status ary_change_decode(struct ary_bytes line, struct ary_buf *scratch
 	}
 	json_decref(root);
 	return status;
+}
+
+enum ary_status ary_change_decode(struct ary_bytes line, struct ary_buf *scratch,
+				  struct ary_change *out, struct ary_error *err)
+{
+	scratch->size = 0;
+	if (ary_bytes_skip_space(line).size == 0) {
+		*out = (struct ary_change){.op = ARY_CHANGE_NONE};
+		return ARY_OK;
+	}
+	if (!is_feed_line(line) && ary_record_intact(line)) {
+		enum ary_status status = decode_log_line(line, scratch, out, err);
+		/* A Mark is parsed a second time below, because the record decoder ignores the
+		 * fields that a change feed adds to it. */
+		if (status != ARY_OK || out->op != ARY_CHANGE_MARK)
+			return status;
+		scratch->size = 0;
+	}
+	if (!ary_buf_reserve(scratch, line.size))
+		return ary_fail(err, ARY_NO_MEMORY, "no memory to decode a line");
+	if (ary_plain_line_decode(line, scratch, out))
+		return ARY_OK;
+	scratch->size = 0;
+	return ary_plain_line_decode_json(line, scratch, out, err);
 }
 
 static bool append_member(struct ary_buf *out, const char *name, struct ary_bytes bytes)

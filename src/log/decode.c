@@ -21,18 +21,10 @@ struct cursor {
 	const uint8_t *end; /* where the line's `,"crc":` trailer begins */
 };
 
-/* How a string is encoded in the line. */
-enum kind {
-	PLAIN, /* a JSON string without escapes, which needs no decoding */
-	ESCAPED,
-	BASE64,
-	HEX, /* hexadecimal digits; used for a SHA-256 digest */
-};
-
 /* A string without its quotes, as it is in the line. */
 struct text {
 	struct ary_bytes raw;
-	enum kind kind;
+	enum ary_string_kind kind;
 };
 
 #define TEXT_MEMBER(name, bytes_max) struct text name;
@@ -142,10 +134,10 @@ static bool take_text(struct cursor *cursor, bool is_last, struct text *out)
 		return close_string(cursor, plain, out);
 	rest = ary_bytes_skip(rest, plain);
 	rest.size = is_last ? rest.size - 1 : ary_json_string_span(rest);
-	/* The string has a backslash, which is invalid in a BASE64 or HEX string. Such a string
+	/* The string has a backslash, which is invalid in a base64 or hex string. Such a string
 	 * keeps its `kind`, so that its decoder later rejects the backslash. */
-	if (out->kind == PLAIN)
-		out->kind = ESCAPED;
+	if (out->kind == ARY_STRING_PLAIN)
+		out->kind = ARY_STRING_ESCAPED;
 	/* Escapes are ASCII, so validating the raw text also validates the decoded text. */
 	return close_string(cursor, plain + rest.size, out) && ary_utf8_valid(rest);
 }
@@ -160,7 +152,7 @@ static bool take_key(struct cursor *cursor, struct parts *out)
 	if (!TAKE(cursor, ",\"key"))
 		return false;
 	if (TAKE(cursor, "_b64"))
-		out->key.kind = BASE64;
+		out->key.kind = ARY_STRING_BASE64;
 	return TAKE(cursor, "\":\"") && take_string(cursor, &out->key) && out->key.raw.size > 0;
 }
 
@@ -190,7 +182,7 @@ static bool take_attributes(struct cursor *cursor, struct parts *out)
 		return false;
 	if (!TAKE(cursor, ",\"sha256\":\""))
 		return true;
-	out->sha256.kind = HEX;
+	out->sha256.kind = ARY_STRING_HEX;
 	return take_string(cursor, &out->sha256);
 }
 
@@ -204,11 +196,11 @@ static bool take_prev(struct cursor *cursor, struct parts *out)
 /* Parses `by`, the name of an access token. Such a name never needs an escape. */
 static bool take_by(struct cursor *cursor, struct parts *out)
 {
-	struct text by = {.kind = PLAIN};
+	struct text by = {.kind = ARY_STRING_PLAIN};
 
 	if (!TAKE(cursor, ",\"by\":\""))
 		return true;
-	if (!take_string(cursor, &by) || by.kind != PLAIN)
+	if (!take_string(cursor, &by) || by.kind != ARY_STRING_PLAIN)
 		return false;
 	out->record.by = by.raw;
 	return true;
@@ -241,7 +233,7 @@ static bool take_value(struct cursor *cursor, bool with_value, struct parts *out
 		return is_one_string(rest);
 	/* Assume, without checking, that the base64 string is the line's last field. If it is not,
 	 * the text contains a quote, and ary_base64_decode rejects it later. */
-	out->value = (struct text){{rest.data, rest.size - 1}, BASE64};
+	out->value = (struct text){{rest.data, rest.size - 1}, ARY_STRING_BASE64};
 	return true;
 }
 
@@ -419,9 +411,9 @@ bool ary_record_parse_sha256(struct ary_bytes digits, uint8_t *out)
  * empty string has a buffer to point into. */
 static size_t room_for(const struct text *text)
 {
-	if (text->kind == PLAIN)
+	if (text->kind == ARY_STRING_PLAIN)
 		return 0;
-	return (text->kind == BASE64 ? text->raw.size / 4 * 3 : text->raw.size) + 1;
+	return (text->kind == ARY_STRING_BASE64 ? text->raw.size / 4 * 3 : text->raw.size) + 1;
 }
 
 /* Decodes TEXT. *OUT borrows from the line if TEXT is plain, and else from SCRATCH. INVALID if TEXT
@@ -429,16 +421,16 @@ static size_t room_for(const struct text *text)
 static enum ary_status resolve(const struct text *text, struct ary_buf *scratch,
 			       struct ary_bytes *out)
 {
-	if (text->kind == PLAIN) {
+	if (text->kind == ARY_STRING_PLAIN) {
 		*out = text->raw;
 		return ARY_OK;
 	}
 	size_t start = scratch->size;
-	if (text->kind == BASE64) {
+	if (text->kind == ARY_STRING_BASE64) {
 		enum ary_status status = ary_base64_decode(text->raw, scratch);
 		if (status != ARY_OK)
 			return status;
-	} else if (text->kind == HEX) {
+	} else if (text->kind == ARY_STRING_HEX) {
 		if (!ary_record_parse_sha256(text->raw, scratch->data + start))
 			return ARY_INVALID;
 		scratch->size += ARY_RECORD_SHA256_BYTES;
@@ -450,6 +442,18 @@ static enum ary_status resolve(const struct text *text, struct ary_buf *scratch,
 	}
 	*out = (struct ary_bytes){scratch->data + start, scratch->size - start};
 	return ARY_OK;
+}
+
+bool ary_record_take_string(struct ary_bytes *rest, enum ary_string_kind kind,
+			    struct ary_buf *scratch, struct ary_bytes *out)
+{
+	struct cursor cursor = {rest->data, rest->data + rest->size};
+	struct text text = {.kind = kind};
+
+	if (!TAKE(&cursor, "\"") || !take_string(&cursor, &text))
+		return false;
+	*rest = rest_of(&cursor);
+	return resolve(&text, scratch, out) == ARY_OK;
 }
 
 #define IS_EMPTY(name, bytes_max) &&record->attributes.name.size == 0
@@ -470,7 +474,7 @@ static enum ary_status check_sizes(const struct ary_record *record)
 static bool are_plain(const struct parts *parts)
 {
 	return (parts->key.kind | parts->sha256.kind | parts->value.kind |
-		parts->durability.kind ARY_ATTRIBUTE_WORDS(OR_KIND)) == PLAIN;
+		parts->durability.kind ARY_ATTRIBUTE_WORDS(OR_KIND)) == ARY_STRING_PLAIN;
 }
 
 #define KEEP_RAW(name, bytes_max) parts->record.attributes.name = parts->name.raw;
@@ -543,9 +547,9 @@ static enum ary_status decode(struct ary_bytes line, bool with_value, struct ary
 	if (!ary_record_intact(line))
 		return ary_fail(err, ARY_CORRUPT, "the checksum does not match");
 	if (take_line(line, with_value, &parts)) {
-		if (target.size > 0 && parts.value.kind == BASE64 &&
+		if (target.size > 0 && parts.value.kind == ARY_STRING_BASE64 &&
 		    ary_base64_decode_exactly(parts.value.raw, target))
-			parts.value = (struct text){{target.data, target.size}, PLAIN};
+			parts.value = (struct text){{target.data, target.size}, ARY_STRING_PLAIN};
 		enum ary_status status = resolve_parts(&parts, scratch);
 		if (status == ARY_OK) {
 			ary_block_copy(out, &parts.record, sizeof(*out));

@@ -13,6 +13,20 @@
 
 enum { ARY_RECORD_SHA256_DIGITS = 2 * ARY_RECORD_SHA256_BYTES };
 
+/* How a string is encoded in the line. */
+enum ary_string_kind {
+	ARY_STRING_PLAIN, /* a JSON string without escapes, which needs no decoding */
+	ARY_STRING_ESCAPED,
+	ARY_STRING_BASE64,
+	ARY_STRING_HEX, /* hexadecimal digits; used for a SHA-256 digest */
+};
+
+/* Consumes the quoted string at the front of *REST, and decodes it as KIND. PLAIN allows escapes
+ * too. *OUT borrows from *REST or from SCRATCH, which must have room for *REST. False: the string
+ * is malformed, or has U+0000. */
+ARY_MUST_CHECK bool ary_record_take_string(struct ary_bytes *rest, enum ary_string_kind kind,
+					   struct ary_buf *scratch, struct ary_bytes *out);
+
 /* The op for CMD, the text of the field `cmd`. ARY_OP_UNKNOWN: only a later version knows it. */
 enum ary_op ary_record_op_of(struct ary_bytes cmd);
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: any bytes can arrive as a text of changes without harm, and it means the same however it
- * is cut.
+ * is cut, and on both paths of the decoder.
  *
  * The first byte says how long the chunks are; the rest is the text. */
 /* Tier: asan */
@@ -10,6 +10,7 @@
 #include "change/object_splitter.h"
 #include "change/transcode.h"
 #include "fuzz/fuzz.h"
+#include "lib/change_paths.h"
 
 const char fuzz_name[] = "text";
 const unsigned long fuzz_runs = 20000;
@@ -65,6 +66,7 @@ static void decode(struct ary_bytes text, struct ary_buf *line, struct ary_buf *
 	ARY_CHECK(ary_buf_append(line, text) && ary_buf_append(line, ary_bytes_of("\n")));
 	enum ary_status status = ary_change_decode(ary_buf_view(line), scratch, &foreign, &err);
 	ARY_CHECK(status == ARY_OK || err.text[0] != '\0');
+	(void)change_paths_check(ary_buf_view(line));
 }
 
 /* Converted as a whole file, INPUT must become TEXT if it is UTF-16, and else stay unchanged. */

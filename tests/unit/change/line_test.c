@@ -535,7 +535,7 @@ TEST(memory_that_is_out_is_told)
 TEST(memory_that_is_out_is_never_a_bad_line)
 {
 	static const char *const texts[] = {
-		"{\"cmd\":\"Set\",\"key\":\"k\",\"value_b64\":\"gIE=\"}\n",
+		"{\"cmd\":\"Set\",\"key\":\"k\",\"value_b64\":\"gIE=\",\"ttl\":\"1m\"}\n",
 		"{\"Set\":{\"key\":\"k\\u00e9\",\"value\":\"v\"}}\n",
 		"{\"cmd\":\"rm\",\"key\":\"k\",\"more\":[1,2.5,null,{\"a\":true}]}\n",
 	};
