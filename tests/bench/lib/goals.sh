@@ -65,6 +65,8 @@ print_goals() {
 	cost_goal 'PUT 256 KB binary' Redis 1.3
 	goal 'PUT 100 B: requests a second / inline-sync' least 5 'PUT 100 B' rate inline-sync
 	goal 'PUT 100 B: requests a second / webdis' least 1.2 'PUT 100 B' rate webdis
+	cost_goal 'import, compact lines' Redis 2.0
+	cost_goal 'import, spaced lines' Redis 2.0
 	cost_goal 'YCSB A, zipfian' Redis 1.5
 	goal 'one counter: increments a second / PUTs' least 0.7 'one counter' rate PUTs
 	if [[ ${shown[*]} = *before ]]; then
