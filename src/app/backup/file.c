@@ -75,6 +75,9 @@ struct ary_backup_state ary_backup_state_of(const struct ary_change *mark, uint6
 	};
 }
 
+_Static_assert((int)ARY_BACKUP_MARK_BYTES_MAX <= (int)ARY_GZIP_FILE_BACK_BYTES,
+	       "read_tail decompresses a file only once");
+
 /* The last line of a file, which is a Mark. */
 struct tail {
 	uint8_t bytes[ARY_BACKUP_MARK_BYTES_MAX];
@@ -143,8 +146,12 @@ void ary_backup_file_load(struct ary_dir *dir, struct ary_backup_file *file)
 	struct tail tail = {.file_size = 0};
 	struct ary_file *handle;
 
-	if (ary_file_open(dir, file->name, ARY_OPEN_READ, &handle, NULL) != ARY_OK)
+	if (file->is_loaded)
 		return;
+	file->is_loaded = true;
+	if (ary_gzip_file_open(dir, file->name, 0, &handle, NULL) != ARY_OK)
+		return;
+	file->is_compressed = file->is_compressed || ary_gzip_file_is_compressed(handle);
 	if (read_tail(handle, &tail, NULL) == ARY_OK)
 		file->last = ary_backup_state_of(&tail.mark, tail.file_size);
 	file->size = tail.file_size;
@@ -161,7 +168,7 @@ const char *ary_backup_file_diagnose(struct ary_dir *dir, const struct ary_backu
 	uint8_t head[16];
 	size_t got = 0;
 
-	if (ary_file_open(dir, file->name, ARY_OPEN_READ, &handle, NULL) != ARY_OK)
+	if (ary_gzip_file_open(dir, file->name, file->size, &handle, NULL) != ARY_OK)
 		return NULL;
 	enum ary_status status = ary_file_read_at(handle, 0, head, sizeof(head), &got, NULL);
 	(void)ary_file_close(handle, NULL);
@@ -250,18 +257,33 @@ static enum ary_status verify_lines(struct cursor *cursor, struct ary_line_reade
 	}
 }
 
+/* Fails, and says why FILE has no `last` although it has no bad line. HANDLE is the open FILE. */
+static enum ary_status explain_end(struct ary_file *handle, const struct ary_backup_file *file,
+				   struct ary_error *err)
+{
+	uint8_t byte;
+	size_t got;
+	enum ary_status status = ary_file_read_at(handle, file->size, &byte, 1, &got, err);
+
+	if (status != ARY_OK)
+		return status;
+	return file->size + got == 0
+		       ? ary_fail(err, ARY_CORRUPT, "%s is empty", file->name)
+		       : ary_fail(err, ARY_IO, "%s could not be read to its end", file->name);
+}
+
 enum ary_status ary_backup_file_verify(struct ary_dir *dir, const struct ary_backup_file *file,
 				       const struct ary_backup_scan *scan, struct ary_error *err)
 {
 	struct cursor cursor = {.file = file, .scan = scan};
 	struct ary_line_reader reader;
 	struct ary_file *handle;
-	enum ary_status status = ary_file_open(dir, file->name, ARY_OPEN_READ, &handle, err);
+	enum ary_status status = ary_gzip_file_open(dir, file->name, file->size, &handle, err);
 
 	if (status != ARY_OK)
 		return status;
 	if (file->size == 0) {
-		status = ary_fail(err, ARY_CORRUPT, "%s is empty", file->name);
+		status = explain_end(handle, file, err);
 		goto close_file;
 	}
 	if (scan->from >= file->size)
@@ -272,6 +294,9 @@ enum ary_status ary_backup_file_verify(struct ary_dir *dir, const struct ary_bac
 	if (status != ARY_OK)
 		goto close_file;
 	status = verify_lines(&cursor, &reader, err);
+	/* A compressed file can be damaged just after an intact Mark. */
+	if (status == ARY_OK && file->is_compressed && file->last.end == 0 && scan->to > file->size)
+		status = explain_end(handle, file, err);
 	ary_line_reader_close(&reader);
 	ary_console_clear_progress();
 close_file:

@@ -3,6 +3,7 @@
  * increments, each of which ends with a Mark. The lines up to any Mark are the store at one moment.
  * Each line has a checksum. A Mark that the command backup has saved states its own offset, so a
  * line that is missing or doubled before it shows. Marks of scripts and released versions do not.
+ * The user may have compressed the file with gzip. Offsets and sizes are those of its lines.
  *
  * Threads: one. Limits: memory for the longest line. */
 #ifndef ARY_APP_BACKUP_FILE_H
@@ -11,6 +12,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "app/backup/gzip_file.h"
 #include "base/bytes.h"
 #include "base/status.h"
 #include "change/change.h"
@@ -37,11 +39,14 @@ struct ary_backup_state {
 
 struct ary_backup_file {
 	char name[ARY_BACKUP_NAME_BYTES];
-	uint64_t number;   /* from the name; 0: the command backup did not make the file */
-	uint64_t begun_ms; /* from the name: when the full backup was made, or 0 */
-	uint64_t store;	   /* from the name, or else from `last`; 0: unknown */
-	bool is_extra;	   /* from the name: the full backup was not the daily one */
-	uint64_t size;	   /* without the rest of an interrupted append */
+	uint64_t number;    /* from the name; 0: the command backup did not make the file */
+	uint64_t begun_ms;  /* from the name: when the full backup was made, or 0 */
+	uint64_t store;	    /* from the name, or else from `last`; 0: unknown */
+	bool is_extra;	    /* from the name: the full backup was not the daily one */
+	bool is_compressed; /* by its name or its first bytes; such a file is only read */
+	bool hides_gzip;    /* the folder also has NAME.gz, which is ignored */
+	bool is_loaded;	    /* `size` and `last` are set */
+	uint64_t size;	    /* without the rest of an interrupted append */
 	struct ary_backup_state last; /* at the end of the file; none if the end is damaged */
 };
 
@@ -68,8 +73,9 @@ ARY_MUST_CHECK enum ary_status ary_backup_file_flush(struct ary_file *file, uint
 						     struct ary_buf *pending,
 						     struct ary_error *err);
 
-/* Sets `size` and `last` of FILE, which is in DIR. Reads only the file's end. A file that cannot be
- * read has no `last`; ary_backup_file_verify says why. */
+/* Sets `size` and `last` of FILE, which is in DIR, unless it is loaded already. Reads only the end
+ * of a plain file, but all of a compressed one. A file that cannot be read has no `last`;
+ * ary_backup_file_verify says why. */
 void ary_backup_file_load(struct ary_dir *dir, struct ary_backup_file *file);
 
 /* Adds a position to the Mark that ends INCOMING, a download. START has the series, and the offset
@@ -94,10 +100,10 @@ struct ary_backup_scan {
 	struct ary_buf *map; /* gets the text of the last placement map; may be NULL */
 };
 
-/* Verifies the lines that SCAN selects of FILE, which is in DIR. If they include the last line, it
- * must be a Mark. Shows progress. Fails at the first bad line: as ary_backup_line_read does, with
- * CORRUPT at a Mark that is not at its offset, or with the error of a read. The text of ERR names
- * the file. */
+/* Verifies the lines that SCAN selects of FILE, which is loaded and in DIR. If they include the
+ * last line, it must be a Mark. Shows progress. Fails at the first bad line: as
+ * ary_backup_line_read does, with CORRUPT at a Mark that is not at its offset, or with the error of
+ * a read. The text of ERR names the file. */
 ARY_MUST_CHECK enum ary_status ary_backup_file_verify(struct ary_dir *dir,
 						      const struct ary_backup_file *file,
 						      const struct ary_backup_scan *scan,

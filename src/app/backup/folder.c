@@ -38,9 +38,15 @@ static bool take_form(const char **text, const char *form)
 	return true;
 }
 
+/* Whether TEXT is like FORM, perhaps with the suffix of gzip. */
 static bool has_form(const char *text, const char *form)
 {
-	return take_form(&text, form) && *text == '\0';
+	return take_form(&text, form) && ary_gzip_file_stem(text).size == 0;
+}
+
+static bool has_gzip_suffix(const char *name)
+{
+	return ary_gzip_file_stem(name).size < strlen(name);
 }
 
 /* Takes a number above 0 from the front of *TEXT. It may have leading zeros. */
@@ -90,12 +96,13 @@ static bool is_name_of_script(const char *name)
 
 /* ---- The order of the backups ---- */
 
+/* NAME and NAME.gz are equal. */
 static int compare_names(const void *a, const void *b)
 {
 	const struct ary_backup_file *one = a;
 	const struct ary_backup_file *other = b;
 
-	return strcmp(one->name, other->name);
+	return ary_bytes_compare(ary_gzip_file_stem(one->name), ary_gzip_file_stem(other->name));
 }
 
 /* Sorts by falling numbers, and the same number of two series by falling revisions. The scripts'
@@ -170,7 +177,8 @@ static enum ary_status sort(struct ary_backup_folder *folder, struct ary_error *
 
 /* ---- Torn tails ---- */
 
-/* Truncates FILE to its `size`, durably, and then removes the intent record INTENT_NAME. */
+/* Truncates FILE to its `size`, durably, and then removes the intent record INTENT_NAME, unless
+ * that is compressed. */
 static enum ary_status end_append(struct ary_dir *dir, const struct ary_backup_file *file,
 				  const char *intent_name, struct ary_error *err)
 {
@@ -183,7 +191,7 @@ static enum ary_status end_append(struct ary_dir *dir, const struct ary_backup_f
 	if (status == ARY_OK)
 		status = ary_file_sync(handle, err);
 	(void)ary_file_close(handle, NULL);
-	if (status == ARY_OK)
+	if (status == ARY_OK && !has_gzip_suffix(intent_name))
 		status = ary_dir_unlink_if_there(dir, intent_name, err);
 	return status == ARY_OK ? ary_dir_sync_if_able(dir, err) : status;
 }
@@ -234,6 +242,7 @@ static enum ary_status skip_torn_tail(struct ary_dir *dir, struct ary_backup_fil
 struct listing {
 	const struct ary_backup_folder_options *options;
 	struct ary_backup_folder *folder;
+	bool has_manifest;
 	enum ary_status status;
 	struct ary_error *err;
 };
@@ -246,6 +255,7 @@ static bool add_file(void *context, const char *name)
 	struct ary_backup_file file = {.number = 0};
 	bool is_backup = parse_name(name, &file) || is_name_of_script(name);
 
+	listing->has_manifest = listing->has_manifest || has_form(name, ARY_BACKUP_MANIFEST);
 	if ((only != NULL ? strcmp(name, only) != 0 : !is_backup) ||
 	    strlen(name) >= sizeof(file.name))
 		return true;
@@ -263,9 +273,56 @@ static bool add_file(void *context, const char *name)
 		folder->capacity = capacity;
 	}
 	snprintf(file.name, sizeof(file.name), "%s", name);
-	ary_backup_file_load(folder->dir, &file);
+	file.is_compressed = has_gzip_suffix(name);
 	folder->files[folder->count++] = file;
 	return true;
+}
+
+/* Drops each NAME.gz beside a NAME. It may be incomplete, or lack later increments. */
+static void drop_hidden(struct ary_backup_folder *folder)
+{
+	struct ary_backup_file *files = folder->files;
+	size_t last = 0;
+
+	qsort(files, folder->count, sizeof(*files), compare_names);
+	for (size_t i = 1; i < folder->count; i++) {
+		bool is_pair = compare_names(&files[last], &files[i]) == 0;
+
+		last += !is_pair;
+		if (!is_pair || !files[i].is_compressed)
+			files[last] = files[i];
+		files[last].hides_gzip = is_pair;
+	}
+	folder->count = last + 1;
+}
+
+/* Loads the plain files, and the compressed ones down to the newest intact backup. A restore also
+ * needs the Marks of the scripts' files, to sort them. */
+static void load_files(const struct listing *listing)
+{
+	struct ary_backup_folder *folder = listing->folder;
+	/* Beside a manifest, new backups go to the folders of the shards. */
+	bool needs_newest = !folder->is_for_writing || !listing->has_manifest;
+
+	qsort(folder->files, folder->count, sizeof(*folder->files), compare);
+	for (size_t i = 0; i < folder->count; i++) {
+		struct ary_backup_file *file = &folder->files[i];
+
+		if (!file->is_compressed || needs_newest ||
+		    (file->number == 0 && !folder->is_for_writing))
+			ary_backup_file_load(folder->dir, file);
+		needs_newest = needs_newest && (file->number == 0 || file->last.end == 0);
+	}
+}
+
+void ary_backup_folder_load(const struct ary_backup_folder *folder, size_t index)
+{
+	for (size_t i = index; i < folder->count; i++) {
+		const struct ary_backup_file *first = &folder->files[index];
+
+		if (first->number > 0 && folder->files[i].begun_ms >= first->begun_ms)
+			ary_backup_file_load(folder->dir, &folder->files[i]);
+	}
 }
 
 /* If NAME is the intent record of a backup, deals with that backup's torn tail. The folder's files
@@ -278,15 +335,17 @@ static bool recover(void *context, const char *name)
 	struct ary_backup_file wanted = {0};
 	uint64_t offset;
 
-	if (rest == NULL || !ary_parse_u64(ary_bytes_of(rest + strlen(INTENT)), &offset))
+	if (rest == NULL || !ary_parse_u64(ary_gzip_file_stem(rest + strlen(INTENT)), &offset))
 		return true;
 	snprintf(wanted.name, sizeof(wanted.name), "%.*s", (int)(rest - name), name);
 	struct ary_backup_file *file =
 		bsearch(&wanted, folder->files, folder->count, sizeof(wanted), compare_names);
-	if (file == NULL || file->number == 0)
+	if (file == NULL || file->number == 0 || (folder->is_for_writing && !file->is_loaded))
 		return true;
+	ary_backup_file_load(folder->dir, file);
 	listing->status = skip_torn_tail(folder->dir, file, offset, listing->err);
-	if (listing->status == ARY_OK && listing->options->is_for_writing)
+	/* A compressed file keeps its torn tail, and so its intent record. */
+	if (listing->status == ARY_OK && folder->is_for_writing && !file->is_compressed)
 		listing->status = end_append(folder->dir, file, name, listing->err);
 	return listing->status == ARY_OK;
 }
@@ -336,7 +395,8 @@ static enum ary_status open_dir(const struct ary_backup_folder_options *options,
 enum ary_status ary_backup_folder_open(const struct ary_backup_folder_options *options,
 				       struct ary_backup_folder *out, struct ary_error *err)
 {
-	struct ary_backup_folder folder = {.path = ary_strdup(options->path)};
+	struct ary_backup_folder folder = {.path = ary_strdup(options->path),
+					   .is_for_writing = options->is_for_writing};
 	struct listing listing = {.options = options, .folder = &folder, .err = err};
 	enum ary_status status = open_dir(options, &folder.dir, err);
 
@@ -345,6 +405,8 @@ enum ary_status ary_backup_folder_open(const struct ary_backup_folder_options *o
 	if (status == ARY_OK)
 		status = ary_dir_list(folder.dir, add_file, &listing, err);
 	if (status == ARY_OK && listing.status == ARY_OK && folder.count > 0) {
+		drop_hidden(&folder);
+		load_files(&listing);
 		qsort(folder.files, folder.count, sizeof(*folder.files), compare_names);
 		status = ary_dir_list(folder.dir, recover, &listing, err);
 	}
@@ -378,13 +440,23 @@ bool ary_backup_folder_is_of_shard(const struct ary_backup_folder *folder)
 
 /* ---- Writing ---- */
 
-/* Returns the ID of the series in FOLDER; 0: no backup states one. */
+/* Returns the ID of the series in FOLDER; 0: no backup states one. Plain files come first, because
+ * released versions began a new series beside compressed files. */
 static uint64_t find_series(const struct ary_backup_folder *folder)
 {
-	for (size_t i = 0; i < folder->count; i++)
-		if (folder->files[i].number > 0 && folder->files[i].last.series != 0)
-			return folder->files[i].last.series;
-	return 0;
+	uint64_t series = 0;
+
+	for (size_t i = 0; i < folder->count; i++) {
+		const struct ary_backup_file *file = &folder->files[i];
+
+		if (file->number == 0 || file->last.series == 0)
+			continue;
+		if (!file->is_compressed)
+			return file->last.series;
+		if (series == 0)
+			series = file->last.series;
+	}
+	return series;
 }
 
 /* Only the first backup draws an ID. A later draw could give one series two IDs in a copy of the

@@ -12,6 +12,8 @@
  *   .lock                           held exclusively by backup, and shared by restore
  *   1.jsonl to 7.jsonl, DATE-TIME.jsonl  backups by docs/backup.sh or curl, which are only read
  *   manifest.jsonl, shard-ID/       the backup of a store with shards (manifest.h)
+ *   NAME.gz                         NAME, compressed by the user. It is only read, and only if NAME
+ *                                   is missing. It keeps its number, so new backups follow it.
  *
  * All other files are ignored.
  *
@@ -33,6 +35,7 @@
 #include "app/backup/file.h"
 
 #define ARY_BACKUP_INCOMING ".incoming"
+#define ARY_BACKUP_MANIFEST "manifest.jsonl"
 
 struct ary_backup_folder {
 	struct ary_dir *dir;
@@ -40,6 +43,7 @@ struct ary_backup_folder {
 	struct ary_backup_file *files; /* as they were at the open, the newest first */
 	size_t count;
 	char added[ARY_BACKUP_NAME_BYTES]; /* the name that ary_backup_folder_add has given */
+	bool is_for_writing;
 	/* Private. */
 	size_t capacity;
 	struct ary_file *lock;
@@ -54,13 +58,18 @@ struct ary_backup_folder_options {
 	uint64_t wait_ms; /* how long to wait for another process that has the lock */
 };
 
-/* Opens and locks the folder, and reads the end of each backup. Close OUT only after OK. Fails with
- * LOCKED, NO_MEMORY, or the error of a file operation. */
+/* Opens and locks the folder, and reads the end of each backup. Of the compressed backups, it loads
+ * only those that may be the newest: a folder can have years of them. Close OUT only after OK.
+ * Fails with LOCKED, NO_MEMORY, or the error of a file operation. */
 ARY_MUST_CHECK enum ary_status ary_backup_folder_open(
 	const struct ary_backup_folder_options *options, struct ary_backup_folder *out,
 	struct ary_error *err);
 
 void ary_backup_folder_close(struct ary_backup_folder *folder);
+
+/* Loads the file at INDEX. Also loads the files after it that are no older by the times in their
+ * names, because they may be of a newer series. */
+void ary_backup_folder_load(const struct ary_backup_folder *folder, size_t index);
 
 /* Whether a backup in FOLDER ends as that of one shard among others. */
 bool ary_backup_folder_is_of_shard(const struct ary_backup_folder *folder);

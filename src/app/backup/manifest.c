@@ -118,8 +118,11 @@ enum ary_status ary_backup_manifest_read(struct ary_dir *dir, struct ary_backup_
 	struct ary_line_reader reader;
 	struct ary_file *file;
 	uint64_t size;
-	enum ary_status status = ary_file_open(dir, ARY_BACKUP_MANIFEST, ARY_OPEN_READ, &file, err);
+	enum ary_status status = ary_gzip_file_open(dir, ARY_BACKUP_MANIFEST, 0, &file, err);
 
+	if (status == ARY_NOT_FOUND)
+		status =
+			ary_gzip_file_open(dir, ARY_BACKUP_MANIFEST ARY_GZIP_SUFFIX, 0, &file, err);
 	if (status != ARY_OK)
 		return status;
 	status = ary_file_size(file, &size, err);

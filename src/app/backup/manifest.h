@@ -19,8 +19,6 @@
 #include "app/backup/folder.h"
 #include "app/shards/topology.h"
 
-#define ARY_BACKUP_MANIFEST "manifest.jsonl"
-
 /* The strings are owned, and end with a NUL. */
 struct ary_backup_shard {
 	uint64_t id;

@@ -70,7 +70,9 @@ bool ary_backup_series_is_single(const struct ary_backup_folder *folder)
 		const struct ary_backup_file *file = &folder->files[i];
 		size_t at = 0;
 
-		if (file->number == 0)
+		/* The command backup never removes a compressed file, whatever its series. */
+		if (file->number == 0 || !file->is_loaded ||
+		    (file->is_compressed && folder->is_for_writing))
 			continue;
 		while (at < count && !fits(&all[at], file))
 			at++;
@@ -118,6 +120,7 @@ bool ary_backup_series_ends_with(const struct ary_config *config,
 {
 	size_t i = 0;
 
+	ary_backup_folder_load(folder, 0);
 	if (!ary_backup_series_is_single(folder))
 		return false;
 	while (i < folder->count &&
@@ -176,6 +179,7 @@ static bool suggest(const struct ary_backup_folder *folder, size_t first,
 	for (size_t i = first; i < folder->count; i++) {
 		struct search search = {.at = at};
 
+		ary_backup_folder_load(folder, i);
 		(void)search_file(folder->dir, &folder->files[i], &search, NULL);
 		if (search.found.end == 0)
 			continue;
@@ -212,12 +216,19 @@ enum ary_exit ary_restore_point_choose(const struct ary_backup_folder *folder,
 {
 	struct ary_error err;
 
-	if (!ary_backup_series_is_single(folder))
-		return ary_complain(ARY_EXIT_STORE, "nothing was restored; " ARY_BACKUP_SERIES_HINT
-						    ", or restore one file");
 	for (size_t i = 0; i < folder->count; i++) {
 		struct search search = {.at = at};
 
+		ary_backup_folder_load(folder, i);
+		if (!ary_backup_series_is_single(folder))
+			return ary_complain(ARY_EXIT_STORE,
+					    "nothing was restored; " ARY_BACKUP_SERIES_HINT
+					    ", or restore one file");
+		if (folder->files[i].hides_gzip)
+			ary_warn("%s/%s" ARY_GZIP_SUFFIX
+				 " is ignored, because the plain file exists too; if gunzip was "
+				 "interrupted, remove the plain file",
+				 folder->path, folder->files[i].name);
 		if (search_file(folder->dir, &folder->files[i], &search, &err) != ARY_OK)
 			return explain(folder, i, at, &err);
 		if (i == 0 && at != NULL && at->is_seq && !search.has_reached)

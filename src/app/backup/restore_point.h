@@ -18,7 +18,8 @@ struct ary_restore_point {
 	struct ary_backup_state state;
 };
 
-/* Whether FOLDER has at most one series. If not, prints the name of each one's newest file. */
+/* Whether the loaded files of FOLDER are of at most one series. If not, prints the name of each
+ * one's newest file. */
 bool ary_backup_series_is_single(const struct ary_backup_folder *folder);
 
 /* Whether MANIFEST goes on from the backups beside it, which are then from before the store had

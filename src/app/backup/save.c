@@ -170,10 +170,11 @@ static enum ary_status add_increment(struct ary_backup_save *backup, struct ary_
 
 /* ---- Full backups ---- */
 
-/* Whether FILE takes part in the rotation. The files of scripts and of other stores do not. */
+/* Whether FILE takes part in the rotation. Compressed files do not, nor do those of scripts and of
+ * other stores. */
 static bool rotates(const struct ary_backup_save *backup, const struct ary_backup_file *file)
 {
-	return file->number > 0 && file->store == backup->store;
+	return file->number > 0 && !file->is_compressed && file->store == backup->store;
 }
 
 /* Returns the newest daily backup in FOLDER, or NULL. Skips those from a day after NOW_MS or later:
@@ -282,7 +283,8 @@ enum ary_status ary_backup_save_run(struct ary_backup_save *backup)
 	struct ary_backup_file *newest = backup->folder.files;
 	enum ary_status status = identify(backup);
 
-	if (status == ARY_OK && backup->folder.count > 0 && newest->number > 0) {
+	if (status == ARY_OK && backup->folder.count > 0 && newest->number > 0 &&
+	    !newest->is_compressed) {
 		status = add_increment(backup, newest);
 		if (status == ARY_OK && !is_daily_due(backup))
 			return ARY_OK;

@@ -153,7 +153,7 @@ enum ary_exit ary_restore_replay_open(const struct ary_config *config, struct ar
 		.lines_before = point->state.lines_before,
 		.edit_context = &out->locks,
 	};
-	if (ary_file_open(dir, slice->path, ARY_OPEN_READ, &slice->file, &err) != ARY_OK)
+	if (ary_gzip_file_open(dir, slice->path, point->file->size, &slice->file, &err) != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s", err.text);
 	options.map_line = &out->map_line;
 	options.admit = note_line;

@@ -62,10 +62,12 @@ static enum ary_exit choose_named(const struct ary_backup_shard *shard, struct p
 
 	for (size_t i = 0; i < part->folder.count; i++) {
 		only.files = &part->folder.files[i];
-		only.count = strcmp(only.files->name, name) == 0;
+		only.count =
+			ary_bytes_equal(ary_gzip_file_stem(only.files->name), ary_bytes_of(name));
 		if (only.count > 0)
 			break;
 	}
+	ary_backup_folder_load(&only, 0);
 	if (only.count > 0 && only.files->last.end > 0 && only.files->last.seq < shard->seq)
 		only.count = 0;
 	enum ary_exit code = ary_restore_point_choose(&only, &at, &part->point);

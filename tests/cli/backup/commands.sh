@@ -105,8 +105,9 @@ check "a refused restore creates no store" [ ! -e never ]
 # ---- Input that is intact, but no backup file ----
 ln -s "$(newest)" file_link
 restores second file_link
-gzip -c "$(newest)" >packed.gz
-for input in 'packed.gz is compressed' 'second is an export'; do
+printf BZh9 >packed.bz2
+gzip -k second
+for input in 'packed.bz2 is compressed' 'second is an export' 'second.gz is an export'; do
 	expect 3 restore --dir never "${input%% *}"
 	complained "$input"
 	check "'$input' is all that is said" [ "$(wc -l <err)" = 1 ]

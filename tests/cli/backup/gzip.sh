@@ -1,0 +1,133 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: MIT
+# Promise: `restore` reads a compressed backup as it does a plain one, and prefers NAME to NAME.gz.
+# `backup` never changes or removes a compressed file, and its later backups come after it.
+# Tier: asan
+# shellcheck source=tests/lib/shell.sh
+. "$(dirname "$0")/../../lib/shell.sh"
+# shellcheck source=tests/lib/backup_folder.sh
+. "$(dirname "$0")/../../lib/backup_folder.sh"
+
+# save DAY VALUE ARGUMENT...: sets the key, and makes a backup.
+save() {
+	expect 0 set --dir store key "$2"
+	back_on "$1" "${@:3}"
+}
+
+# restores VALUE ARGUMENT...: sets $seq to the revision. The messages are in `warnings`.
+restores() {
+	rm -rf new
+	expect 0 restore --dir new "${@:2}"
+	seq=$(sed -n 's/^seq //p' out)
+	cp err warnings
+	expect 0 get --dir new key
+	equals "the value from ${*:2}" "$(cat out)" "$1"
+}
+
+# refuses PATTERN ARGUMENT...
+refuses() {
+	expect 3 restore --dir never "${@:2}"
+	complained "$1"
+	check "a refused restore creates no store" [ ! -e never ]
+}
+
+# ---- One file, which is larger than all buffers. A lock makes the restore edit lines ----
+head -c 400000 /dev/urandom >random
+"$aryavarth" set --dir store large - <random
+expect 0 set --dir store job.lock holder
+save -3 one f
+restores one f
+first_seq=$seq
+name=$(newest f)
+cp "$name" early
+save -3 two f
+cp "$name" whole
+gzip "$name"
+cp "$name.gz" intact
+restores two intact
+restores one --at "$first_seq" f
+# The compressed file finishes a restore that the plain one has begun.
+serve --dir served --max-value-bytes 1000
+expect 3 restore --server "$server_url" whole
+complained 'the restore is incomplete'
+stop_server TERM
+serve --dir served
+expect 0 restore --server "$server_url" f
+expect 0 get --server "$server_url" large
+check "the large value is restored" cmp -s out random
+stop_server TERM
+{ head -c 1000 whole | gzip; gzip </dev/null; tail -c +1001 whole | gzip; } >members.gz
+restores two members.gz
+mkdir script
+cp intact script/1.jsonl.gz
+cp early script/2.jsonl
+restores two script
+
+# ---- Damage never yields an older state unasked ----
+for bytes in 5 200000 -1; do
+	head -c $bytes intact >"$name.gz"
+	refuses 'cut off' f
+done
+{ head -c -8 intact; printf 'bad size'; } >"$name.gz"
+refuses 'nothing was restored' f
+# The second member breaks off, just after a Mark.
+{ gzip <early; head -c 5 intact; } >"$name.gz"
+refuses "restore --at $first_seq $name.gz" f
+restores one --at "$first_seq" "$name.gz"
+
+# ---- Both files exist, as after an interrupted gzip ----
+cp whole "$name"
+cksum f/*.gz >sums
+save -3 three f
+has_backups f 1
+restores three f
+has warnings "$name.gz is ignored"
+equals "the compressed files" "$(cksum f/*.gz)" "$(cat sums)"
+
+# ---- The newest file is compressed, with the torn tail and the intent record of a killed run ----
+cp -r store rolled_back
+save -3 four f
+touch "$name.append-$(wc -c <"$name")"
+printf '{"seq":' >>"$name"
+gzip -f "$name" "$name".append-*
+cksum f/*.gz >sums
+restores four f
+expect 0 set --dir other key other
+for wrong in other rolled_back; do
+	expect 3 backup --dir $wrong f
+	complained 'all backups were kept'
+done
+save -2 five --keep 1 f
+has_backups f 2
+save -1 six --keep 1 f
+has_backups f 3
+equals "the compressed files" "$(cksum f/*.gz)" "$(cat sums)"
+restores six f
+restores one --at "$first_seq" f
+gzip "$(newest f)"
+save 0 seven f
+
+# ---- Older compressed files without an intent record cost nothing ----
+rm f/backup-000001-*
+if strace -o /dev/null true 2>/dev/null; then
+	for command in 'backup --dir store' 'restore --dir traced'; do
+		# shellcheck disable=SC2086 # a list of words
+		LSAN_OPTIONS=detect_leaks=0 strace -o trace -e trace=openat \
+			"$aryavarth" $command f >out
+		has trace backup-000004
+		equals "the compressed backups that $command opens" "$(count 'backup-.*gz' trace)" 0
+	done
+fi
+
+# ---- A newer series has lower numbers, as version 0.4.0 made it beside compressed files ----
+gzip "$(newest f)"
+save 4 eight second
+mv second/backup-* f
+refuses 'has 2 series' f
+cp -r f all_compressed
+gzip all_compressed/*.jsonl
+refuses 'has 2 series' all_compressed
+save 5 nine f
+save 5 ten f
+restores ten f
+finish
