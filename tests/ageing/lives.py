@@ -37,8 +37,7 @@ class Life:
         return self.certificate.secure(Probed(self.site, name, *options))
 
     def judge(self, phase, findings):
-        self.verdicts.append(not findings)
-        print_verdict(f"{self.kind}: {phase}", findings)
+        self.verdicts.append(print_verdict(f"{self.kind}: {phase}", findings))
 
     def repeat(self, phase, nodes, step, warm_up, measures=SLACK):
         self.judge(phase, find_growth(nodes, step, warm_up * self.scale, measures))

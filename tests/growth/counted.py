@@ -63,9 +63,10 @@ class CountingSite(Site):
         self.run(*words, program=self.wrapper)
         self.costs[job] = read_cost(self.counts, begun)
 
-    def ignore_functions(self, *prefixes):
-        """In the jobs counted so far. A function without a symbol has its address as its name."""
-        for cost in self.costs.values():
+    def ignore_functions(self, *prefixes, job=None):
+        """In JOB, or in all jobs counted so far. A function without a symbol has its address as its
+        name."""
+        for cost in [self.costs[job]] if job else self.costs.values():
             for name in [name for name in cost.instructions if name.startswith(prefixes)]:
                 del cost.instructions[name]
 

@@ -18,6 +18,7 @@ from counted import Counted, CountingSite
 from failures import expect_equal, print_verdict
 from lives import NO_AUTOMATIC_COMPACTION, SMALL_SEGMENTS
 from nodes import ADMIN, json_lines, next_address, token_line
+from reads import LINEAR_READS, count_lists_of_names, count_reads
 from topologies import ELECTION
 from traffic import SEGMENT_BYTES, begin, expect_value, put, read_until
 
@@ -26,7 +27,7 @@ BOUNDS = {
     **dict.fromkeys(["start", "start without a hint file", "history", "backup", "daily backup",
                      "restore"], (LINEAR, LINEAR)),
     **dict.fromkeys(["stop", "stop that writes a hint file", "compaction", "first put", "metrics",
-                     "connect", "put for all watchers"], (LINEAR, LEVEL))}
+                     "connect", "put for all watchers", *LINEAR_READS], (LINEAR, LEVEL))}
 REQUESTS = 30  # of each kind
 # No timer ends a job.
 COMMON = ("--gather-us-max", "0", "--shutdown-timeout-ms", "10m")
@@ -161,6 +162,14 @@ def keys(site, size):
     count_service(node)
 
 
+def foreign_keys(site, size):
+    count_reads(Counted(site, *WITH_HINT_FILE, *NO_AUTOMATIC_COMPACTION), size)
+
+
+def value_bytes(site, size):
+    count_lists_of_names(Counted(site, *OPTIONS), size)
+
+
 def large_values(site, size):
     """An import keeps a value in parts, however short it is. Half of the values are replaced."""
     node = Counted(site, *OPTIONS, *NO_AUTOMATIC_COMPACTION).serve()
@@ -221,6 +230,9 @@ def count_member(node, replica):
     node.stop()
     node.count_start()
     node.is_settled = has_replicated
+    with node.count("cluster status"):
+        node.ask("GET", "/cluster?progress").expect(200)
+        node.site.run("cluster", "--server", node.admin_url)
     count_service(node)
 
 
@@ -388,7 +400,10 @@ def backups(site, size):
 # The smaller size of each dimension.
 SIZES = {keys: 1000, large_values: 600, segments: 80, archive_files: 30, prefixes: 100,
          tokens: 200, watchers: 30, backups: 40, leader_segments: 80, replica_segments: 80,
-         long_polls: 50, cache_segments: 80}
+         long_polls: 50, cache_segments: 80, foreign_keys: 2000, value_bytes: 4000}
+# With other numbers of foreign keys, the last block of the log may be too short for a key index.
+SCALES_MAX = {prefixes: PREFIXES_MAX // TIMES // SIZES[prefixes], foreign_keys: 1,
+              leader_segments: CLUSTER_SCALE_MAX, replica_segments: CLUSTER_SCALE_MAX}
 # The dimensions whose timers cost more, in units of TIMER_INSTRUCTIONS_PER_SECOND.
 TIMERS = {leader_segments: 3, replica_segments: 3, long_polls: 3}
 
@@ -399,17 +414,9 @@ def measure(dimension, size, program):
         return site.costs
 
 
-def judge(name, findings):
-    print_verdict(name, findings)
-    return not findings
-
-
 def compare(dimension, scale, program):
     """Returns a verdict for each job."""
-    if dimension is prefixes:
-        scale = min(scale, PREFIXES_MAX // TIMES // SIZES[prefixes])
-    if dimension in (leader_segments, replica_segments):
-        scale = min(scale, CLUSTER_SCALE_MAX)
+    scale = min(scale, SCALES_MAX.get(dimension, scale))
     size = SIZES[dimension] * scale
     timers = TIMERS.get(dimension, 1)
     name = f"{size} and {size * TIMES} {dimension.__name__}"
@@ -420,13 +427,12 @@ def compare(dimension, scale, program):
         return []
     except (AssertionError, OSError) as error:
         traceback.print_exc(file=sys.stdout)
-        return [judge(name, [str(error)])]
-    return [judge(f"{name}, {job}: {small[job].instructions.total()} and "
-                  f"{large[job].instructions.total()} instructions, {small[job].opened_files} and "
-                  f"{large[job].opened_files} opened files",
-                  find_excess(small[job], large[job], scale, timers,
-                              *BOUNDS.get(job, (LEVEL, LEVEL))))
-            for job in small]
+        return [print_verdict(name, [str(error)])]
+    return [print_verdict(
+        f"{name}, {job}: {small[job].instructions.total()} and {large[job].instructions.total()} "
+        f"instructions, {small[job].opened_files} and {large[job].opened_files} opened files",
+        find_excess(small[job], large[job], scale, timers, *BOUNDS.get(job, (LEVEL, LEVEL))))
+        for job in small]
 
 
 def main(program, scale, *names):

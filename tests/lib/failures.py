@@ -50,7 +50,9 @@ def wait_for(what: str, find):
     return found
 
 
-def print_verdict(name: str, findings: list[str]) -> None:
-    """The summary of .ci/run repeats the lines that begin with "FAILED: "."""
+def print_verdict(name: str, findings: list[str]) -> bool:
+    """Returns whether the test has passed. The summary of .ci/run repeats the lines that begin with
+    "FAILED: "."""
     for line in [f"FAILED: {name}: {finding}" for finding in findings] or [f"ok {name}"]:
         print(line, flush=True)
+    return not findings
