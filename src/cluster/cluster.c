@@ -223,21 +223,31 @@ static uint64_t data_timeout_ms(const struct ary_cluster *cluster)
 	return ary_max_u64(DATA_TIMEOUT_MS, atomic_load(&cluster->election_ms));
 }
 
+bool ary_cluster_delivers_data(struct ary_cluster *cluster, size_t peer)
+{
+	struct ary_control *control = &cluster->controls[peer];
+	uint64_t bytes = ary_peers_received_bytes(cluster->peers, peer);
+
+	ary_mutex_lock(&cluster->lock);
+	uint64_t now_ms = ary_cluster_now_ms(cluster);
+	if (bytes != control->data_bytes && bytes > 0)
+		control->data_ms = now_ms;
+	control->data_bytes = bytes;
+	bool delivers = now_ms < control->data_ms + data_timeout_ms(cluster);
+	ary_mutex_unlock(&cluster->lock);
+	return delivers;
+}
+
 /* Notes a ping of TERM from peer FROM, and returns whether it counts. A working data channel always
  * has entries or heartbeats. A leader without one cannot replicate, and must lose its office. */
 static bool accept_ping(struct ary_cluster *cluster, size_t from, uint64_t term)
 {
-	struct ary_control *control = &cluster->controls[from];
-	uint64_t bytes = ary_peers_received_bytes(cluster->peers, from);
+	bool delivers = ary_cluster_delivers_data(cluster, from);
 
 	ary_mutex_lock(&cluster->lock);
-	control->ping_ms = ary_cluster_now_ms(cluster);
-	if (bytes != control->data_bytes && bytes > 0)
-		control->data_ms = control->ping_ms;
-	control->data_bytes = bytes;
+	cluster->controls[from].ping_ms = ary_cluster_now_ms(cluster);
 	/* A ping that has overtaken the leader's timelines could commit diverged entries. */
-	bool counts = control->ping_ms < control->data_ms + data_timeout_ms(cluster) &&
-		      cluster->divergence.received[from].term == term;
+	bool counts = delivers && cluster->divergence.received[from].term == term;
 	ary_mutex_unlock(&cluster->lock);
 	return counts;
 }

@@ -105,8 +105,7 @@ struct ary_ping {
 struct ary_control {
 	uint64_t id;	  /* the node id in its HELLO frame */
 	uint64_t ping_ms; /* when the last ping came */
-	/* The bytes of the peer's data channel at that time, and when a ping first saw that
-	 * number: */
+	/* The bytes of the peer's data channel at the last look, and when they last changed: */
 	uint64_t data_bytes;
 	uint64_t data_ms;
 };
@@ -225,6 +224,9 @@ uint64_t ary_cluster_id_at(struct ary_cluster *cluster, size_t peer);
 /* Whether PEER is connected in both directions, so that what it said in its last HELLO frame is
  * still true. Returns false if PEER is SIZE_MAX (no peer). */
 bool ary_cluster_is_reachable(const struct ary_cluster *cluster, size_t peer);
+
+/* Whether bytes have lately arrived on the data channel of PEER. Only these calls notice them. */
+bool ary_cluster_delivers_data(struct ary_cluster *cluster, size_t peer);
 
 /* Whether PEER can take part in a quorum: it is reachable, and it knows that this node is a member.
  * A peer learns who the members are only when its store is open. */

@@ -88,8 +88,8 @@ void ary_forwards_leader_changed(struct ary_forwards *forwards);
 /* Call this while the leader is at work for this node. Restarts the timeouts of the writes. */
 void ary_forwards_note_progress(struct ary_forwards *forwards);
 
-/* Call this when the commit thread of PEER shows that it runs. If PEER is a former leader, it will
- * still refuse the writes that are on their way to it. So they wait, and can then be retried. */
+/* Call this when PEER shows that it runs. If PEER is a former leader, it will still answer or
+ * refuse the writes that are on their way to it. So they wait, and can then be retried. */
 void ary_forwards_note_alive(struct ary_forwards *forwards, size_t peer);
 
 /* A connection with PEER has lost frames. Fails the writes that PEER has not answered. */

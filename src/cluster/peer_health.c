@@ -56,6 +56,12 @@ static void check_version(struct ary_cluster *cluster, size_t peer, const struct
 	cluster->health.is_too_old[peer] = is_too_old;
 }
 
+void ary_peer_health_check_data(struct ary_cluster *cluster, size_t peer, bool has_leader)
+{
+	if (ary_cluster_delivers_data(cluster, peer) && !has_leader)
+		ary_forwards_note_alive(&cluster->forwards, peer);
+}
+
 /* Logs when too few voters are reachable for a quorum, and which voters are missing. */
 static void check_quorum(struct ary_cluster *cluster, const struct ary_view *view)
 {
@@ -168,6 +174,7 @@ void ary_peer_health_check(struct ary_cluster *cluster, uint64_t now_ms)
 		if (view.ids[peer] != 0) {
 			check_peer(cluster, peer, now_ms);
 			check_version(cluster, peer, &view);
+			ary_peer_health_check_data(cluster, peer, view.leader != 0);
 			continue;
 		}
 		health->seen_ms[peer] = 0;

@@ -29,6 +29,11 @@ struct ary_peer_health {
 /* Checks the peers, if that is due, and logs what has changed. */
 void ary_peer_health_check(struct ary_cluster *cluster, uint64_t now_ms);
 
+/* Part of that check. A leader's entries can crowd out its pings, so that this node loses it for a
+ * while. The writes that were forwarded to PEER then wait as long as its data arrives. Elections
+ * ignore that data: the kernel of a frozen leader still sends it. */
+void ary_peer_health_check_data(struct ary_cluster *cluster, size_t peer, bool has_leader);
+
 /* Returns the election timeout after a check that has measured RTT_MS. It is at least
  * CONFIGURED_MS, and falls only slowly from CURRENT_MS: a queue is short just after it has
  * overflowed. */

@@ -292,6 +292,30 @@ TEST(a_write_waits_for_a_former_leader_that_is_alive)
 	leave_silent_leader(fd);
 }
 
+TEST(a_write_waits_for_a_lost_leader_while_its_data_arrives)
+{
+	int fd = follow_silent_leader();
+
+	fault_env_hold_clock(faults, true);
+	atomic_store(&cluster->election_ms, 1500);
+	for (int has_successor = 0; has_successor <= 1; has_successor++) {
+		struct ary_write write = {.op = ARY_WRITE_SET, .done = count_answer};
+		int seconds = 0;
+
+		set_leader(7);
+		ary_forwards_propose(&cluster->forwards, &write);
+		set_leader(0);
+		for (answers = 0; answers == 0; seconds++) {
+			if (seconds <= 4)
+				cluster->controls[1].data_ms = ary_cluster_now_ms(cluster);
+			ary_peer_health_check_data(cluster, 1, has_successor);
+			pass_seconds(1);
+		}
+		assert_int_equal(seconds, has_successor ? 2 : 7);
+	}
+	leave_silent_leader(fd);
+}
+
 TEST(a_result_that_overtakes_ends_a_write_once_but_no_import)
 {
 	int fd = follow_silent_leader();
