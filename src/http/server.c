@@ -14,7 +14,7 @@
 #include "http/upstream/client.h"
 #include "http/watch/watchers.h"
 #include "net/buffers.h"
-#include "net/tls_terminator.h"
+#include "net/tls/terminator.h"
 
 /* What a client counts against its cap. The figures of docs/PERFORMANCE.md are for idle and for
  * stalled clients, and these lie between them. */
@@ -116,6 +116,7 @@ static enum ary_status start_tls(struct ary_server *server,
 		.context = server,
 		.plain_reply = ary_bytes_of(plain_reply),
 		.backlog_ms = ary_acceptor_given_backlog(server->acceptor),
+		.threads = options->loops,
 		.handshakes_max = options->handshakes_max,
 		.connections_max = options->tls_connections_max,
 		.handshake_timeout_ms = options->header_timeout_ms,

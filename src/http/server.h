@@ -12,8 +12,8 @@
  * server is not taken for a dead one. Beyond `surplus_max`, new connections wait in the backlog
  * until one ends. Both limits are lower while memory is short (http/accept/slots.h).
  *
- * With TLS, a thread in front of the loops terminates TLS (net/tls_terminator.h). The loops get
- * plain sockets from that thread.
+ * With TLS, N threads in front of the loops terminate TLS (net/tls/terminator.h). The loops get
+ * plain sockets from these threads.
  *
  * Graceful shutdown:
  *   1. ary_server_quiesce: no new connections.
@@ -31,7 +31,7 @@
 #include "api/api.h"
 #include "base/status.h"
 #include "net/socket.h"
-#include "net/tls_credentials.h"
+#include "net/tls/credentials.h"
 
 struct ary_server;
 

@@ -89,8 +89,8 @@ void ary_client_address_get(int fd, struct ary_bytes forwarded, char out[ARY_CLI
 }
 
 /* Binds PAIR_FD, which has no name yet, to an abstract Unix socket name that begins with the
- * client's address. The time is appended, because names must be unique. If bind fails, the client's
- * address stays unknown. */
+ * client's address. The descriptor and the time are appended, because names must be unique among
+ * threads and processes. If bind fails, the client's address stays unknown. */
 void ary_client_address_attach(int pair_fd, int client_fd)
 {
 	union name name = {.pair = {.sun_family = AF_UNIX}};
@@ -99,7 +99,7 @@ void ary_client_address_attach(int pair_fd, int client_fd)
 	int size;
 
 	find_peer(client_fd, client);
-	size = snprintf(name.pair.sun_path + 1, room, "%s%c%" PRIx64, client, mark,
+	size = snprintf(name.pair.sun_path + 1, room, "%s%c%d-%" PRIx64, client, mark, pair_fd,
 			ary_monotonic_ns(ary_env_posix()));
 	(void)bind(pair_fd, &name.any,
 		   (socklen_t)(offsetof(struct sockaddr_un, sun_path) + 1 + (size_t)size));

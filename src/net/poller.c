@@ -14,18 +14,34 @@
  * next wait reports the remaining events. */
 enum { EVENTS_MAX = 256, FEW_MAX = 4 };
 
+static enum ary_status fail_init(struct ary_poller *poller, struct ary_error *err)
+{
+	enum ary_status status =
+		ary_fail_errno(err, errno, "cannot make a list of sockets to wait for");
+
+	ary_poller_release(poller);
+	return status;
+}
+
 enum ary_status ary_poller_init(struct ary_poller *poller, struct ary_error *err)
 {
 	struct epoll_event event = {.events = EPOLLIN, .data.ptr = NULL};
-	enum ary_status status;
 
 	poller->wake.fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	poller->fd = poller->wake.fd < 0 ? -1 : epoll_create1(EPOLL_CLOEXEC);
 	if (poller->fd >= 0 && epoll_ctl(poller->fd, EPOLL_CTL_ADD, poller->wake.fd, &event) == 0)
 		return ARY_OK;
-	status = ary_fail_errno(err, errno, "cannot make a list of sockets to wait for");
-	ary_poller_release(poller);
-	return status;
+	return fail_init(poller, err);
+}
+
+enum ary_status ary_poller_init_nested(struct ary_poller *poller, struct ary_poller *outer,
+				       struct ary_error *err)
+{
+	poller->wake.fd = -1;
+	poller->fd = epoll_create1(EPOLL_CLOEXEC);
+	if (poller->fd >= 0 && ary_poller_want(outer, poller->fd, poller, ARY_WANT_READ, false))
+		return ARY_OK;
+	return fail_init(poller, err);
 }
 
 void ary_poller_release(struct ary_poller *poller)

@@ -34,6 +34,12 @@ struct ary_poller_event {
 ARY_MUST_CHECK enum ary_status ary_poller_init(struct ary_poller *poller, struct ary_error *err);
 void ary_poller_release(struct ary_poller *poller);
 
+/* Initializes POLLER without a wake-up. While POLLER has events, OUTER reports one event, whose
+ * context is POLLER. */
+ARY_MUST_CHECK enum ary_status ary_poller_init_nested(struct ary_poller *poller,
+						      struct ary_poller *outer,
+						      struct ary_error *err);
+
 /* Adds socket FD, edge-triggered, until FD is closed or removed. CONTEXT (not NULL) comes with each
  * of its events. False: epoll cannot add the socket. */
 ARY_MUST_CHECK bool ary_poller_add(struct ary_poller *poller, int fd, void *context);

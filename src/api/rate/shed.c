@@ -107,7 +107,7 @@ enum ary_step ary_shed_check(struct ary_api *api, struct ary_call *call)
 	return ARY_STEP_GO_ON;
 }
 
-/* The TLS thread hands its backlog over one by one. Each read is then the first of its iteration,
+/* The TLS threads hand the backlog over one by one. Each read is then the first of its iteration,
  * and would pass for cheap. So an expensive read leaves a debt to the next iterations. */
 void ary_shed_end_iteration(struct ary_api *api, struct ary_shed_queue *queue)
 {

@@ -9,7 +9,7 @@
 #include "env/env.h"
 #include "http/upstream/dial.h"
 #include "http/upstream/trust.h"
-#include "net/ca_bundle.h"
+#include "net/tls/ca_bundle.h"
 #include "net/socket.h"
 
 /* libcurl walks over all headers to find one. */

@@ -6,7 +6,7 @@
 #include "base/diag.h"
 #include "base/number.h"
 #include "env/env.h"
-#include "net/ca_bundle.h"
+#include "net/tls/ca_bundle.h"
 
 /* The index of each file in the file watcher. */
 enum { CERTIFICATE, KEY, CLIENT_CA };

@@ -16,6 +16,8 @@ enum {
 	FILES_RESERVED = 256,
 	/* A TLS connection needs the client's socket, and both ends of an internal socket pair. */
 	FILES_PER_TLS_CONNECTION = 3,
+	/* Two pollers and a wake-up. FILES_RESERVED covers the first thread. */
+	FILES_PER_TLS_THREAD = 3,
 };
 
 /* Allows fewer clients if descriptors are short, because a server without free descriptors could
@@ -27,7 +29,8 @@ struct ary_fd_limits ary_fd_limits_compute(const struct ary_config *config)
 	uint64_t files = ary_net_raise_fd_limit();
 	uint64_t handshakes = has_tls ? ary_min_u64(HANDSHAKES_MAX, files / 8) : 0;
 	uint64_t probes = *config->probe_listen.host != '\0' ? ARY_PROBE_CONNECTIONS_MAX : 0;
-	uint64_t others = FILES_RESERVED + handshakes + probes;
+	uint64_t pollers = has_tls ? ary_less_u64(config->threads, 1) * FILES_PER_TLS_THREAD : 0;
+	uint64_t others = FILES_RESERVED + pollers + handshakes + probes;
 	uint64_t slots = (files - ary_min_u64(files, others)) /
 			 (has_tls ? FILES_PER_TLS_CONNECTION : 1);
 	bool has_surplus = slots >= SURPLUS_MAX + CONNECTIONS_MIN;

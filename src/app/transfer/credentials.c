@@ -6,7 +6,7 @@
 
 #include "app/options/client_token.h"
 #include "http/upstream/trust.h"
-#include "net/ca_bundle.h"
+#include "net/tls/ca_bundle.h"
 
 /* Basic adds a third, for which a longer JWT leaves no room in the headers. */
 enum { BASIC_TOKEN_BYTES_MAX = 8192 };

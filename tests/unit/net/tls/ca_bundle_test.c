@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a CA bundle is refused if it has no certificate, or one that is damaged or cut off. */
 /* Tier: asan */
-#include "net/ca_bundle.h"
+#include "net/tls/ca_bundle.h"
 
 #include "lib/http/certificates.h"
 #include "lib/test.h"

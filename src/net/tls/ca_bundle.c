@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: MIT */
-#include "net/ca_bundle.h"
+#include "net/tls/ca_bundle.h"
 
 #include <gnutls/x509.h>
 #include <string.h>
 
 #include "env/input.h"
-#include "net/tls_private.h"
+#include "net/tls/tls_private.h"
 
 #define BEGIN "-----BEGIN "
 #define END "-----END "

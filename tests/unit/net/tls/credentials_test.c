@@ -7,7 +7,7 @@
 
 #include "lib/http/certificates.h"
 #include "lib/test.h"
-#include "net/tls_credentials.h"
+#include "net/tls/credentials.h"
 
 /* Of ours, and of somebody else. */
 struct fixture {

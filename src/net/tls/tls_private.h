@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Internals of the TLS terminator. Other code uses net/tls_terminator.h. */
-#ifndef ARY_NET_TLS_PRIVATE_H
-#define ARY_NET_TLS_PRIVATE_H
+/* Internals of the TLS terminator. Other code uses net/tls/terminator.h. */
+#ifndef ARY_NET_TLS_TLS_PRIVATE_H
+#define ARY_NET_TLS_TLS_PRIVATE_H
 
 #include <gnutls/gnutls.h>
 #include <stdbool.h>
@@ -15,7 +15,7 @@
 #include "net/client_address.h"
 #include "net/poller.h"
 #include "net/stalled.h"
-#include "net/tls_credentials.h"
+#include "net/tls/credentials.h"
 
 /* Wraps BYTES for GnuTLS. GnuTLS only reads them, but its pointer type is not const. */
 static inline gnutls_datum_t ary_tls_datum_of(struct ary_bytes bytes)
@@ -52,8 +52,10 @@ struct ary_tls_side {
 };
 
 struct ary_tls_connection {
-	TAILQ_ENTRY(ary_tls_connection) link; /* in the terminator's list for `state` */
+	TAILQ_ENTRY(ary_tls_connection) link; /* in its worker's list for `state` */
 	enum ary_tls_state state;
+	uint64_t serial;		   /* how many clients were accepted before this one */
+	uint64_t relayed_bytes;		   /* in both directions */
 	uint64_t deadline_ms;		   /* when `state` times out, if that state has a timeout */
 	struct ary_tls_side client;	   /* the encrypted socket */
 	struct ary_tracked_socket tracked; /* of `client` */

@@ -4,10 +4,10 @@
  * libcurl uses the bundle, with a TLS library of its own choice. So the check allows what OpenSSL
  * allows: comments, and blocks of other kinds, such as TRUSTED CERTIFICATE or X509 CRL.
  * Threads: any. Limits: a file that was cut off between two blocks looks whole. */
-#ifndef ARY_NET_CA_BUNDLE_H
-#define ARY_NET_CA_BUNDLE_H
+#ifndef ARY_NET_TLS_CA_BUNDLE_H
+#define ARY_NET_TLS_CA_BUNDLE_H
 
-#include "net/tls_credentials.h"
+#include "net/tls/credentials.h"
 
 /* Sets *COUNT_OUT to the number of certificates in FILE. Fails with NO_MEMORY, or with INVALID if
  * FILE has no certificate, or a block that is damaged or cut off. ERR names the file. */

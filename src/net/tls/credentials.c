@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "net/tls_credentials.h"
+#include "net/tls/credentials.h"
 
 #include <gnutls/x509.h>
 #include <stdatomic.h>
@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
-#include "net/tls_private.h"
+#include "net/tls/tls_private.h"
 
 /* TLS 1.2 and 1.3, with only AEAD ciphers, and with forward secrecy: a stolen server key does not
  * decrypt recorded connections. */

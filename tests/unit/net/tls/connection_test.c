@@ -4,35 +4,23 @@
 #include <sys/socket.h>
 
 #include "base/memory/memory.h"
-#include "lib/http/certificates.h"
+#include "lib/http/tls_fixture.h"
 #include "lib/test.h"
 #include "net/buffers.h"
 #include "net/socket.h"
-#include "net/tls_private.h"
-
-static struct ary_tls_credentials *make_credentials(void)
-{
-	struct ary_tls_credentials *credentials;
-	struct certificate own;
-
-	certificate_make("localhost", CERTIFICATE_OF_SERVER, NULL, &own);
-	const struct ary_tls_files files = {
-		.certificate = {"crt", {own.crt_text.data, own.crt_text.size}},
-		.key = {"key", {own.key_text.data, own.key_text.size}},
-	};
-	assert_int_equal(ary_tls_credentials_create(&files, &credentials, NULL), ARY_OK);
-	certificate_release(&own);
-	return credentials;
-}
+#include "net/tls/tls_private.h"
 
 /* Completes the handshake of CONNECTION, whose client has the socket FD. */
 static void shake_hands(struct ary_tls_connection *connection, int fd)
 {
-	struct ary_tls_credentials *credentials = make_credentials();
 	enum ary_tls_state state = ARY_TLS_HANDSHAKE;
 	gnutls_certificate_credentials_t none;
 	gnutls_session_t client;
+	struct certificate own;
 
+	certificate_make("localhost", CERTIFICATE_OF_SERVER, NULL, &own);
+	struct ary_tls_credentials *credentials = tls_credentials_of(&own, NULL);
+	certificate_release(&own);
 	assert_int_equal(gnutls_certificate_allocate_credentials(&none), 0);
 	assert_int_equal(gnutls_init(&client, GNUTLS_CLIENT | GNUTLS_NONBLOCK), 0);
 	assert_int_equal(gnutls_set_default_priority(client), 0);

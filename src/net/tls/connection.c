@@ -16,7 +16,7 @@
 #include "base/alloc.h"
 #include "net/buffers.h"
 #include "net/socket.h"
-#include "net/tls_private.h"
+#include "net/tls/tls_private.h"
 
 enum {
 	/* The largest TLS record. */
@@ -289,6 +289,7 @@ static size_t send_to_server(struct ary_tls_connection *connection)
 	if (ary_net_send_some(connection->server.fd, record.data + connection->packet_offset,
 			      record.size - connection->packet_offset, &sent)) {
 		connection->packet_offset += sent;
+		connection->relayed_bytes += sent;
 		if (connection->packet_offset < record.size)
 			return 0;
 	}
@@ -377,6 +378,7 @@ static bool relay_from_server(struct ary_tls_connection *connection)
 			connection->has_server_ended = true;
 			break;
 		}
+		connection->relayed_bytes += (uint64_t)got;
 		if (!send_burst(connection, (struct ary_bytes){burst, (size_t)got}))
 			return false;
 		if ((size_t)got < size)

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 /* TLS termination in front of a server that knows only plain sockets.
  *
- * One thread accepts the clients. After the handshake, the server gets one end of a socketpair, and
- * the thread relays bytes between the pair and the client. It reads from one side only if the other
- * side has taken everything, so it buffers little. Handshakes cost the server no resources. If too
- * many clients stall in a handshake, the oldest one is dropped. With libmicrohttpd's own TLS, each
- * such client would cause a busy loop.
+ * Several threads share the clients, the limits and the credentials, and so the session tickets. A
+ * client stays with the thread that has accepted it. After the handshake, the server gets one end
+ * of a socketpair, and the thread relays bytes between the pair and the client. It reads from one
+ * side only if the other side has taken everything, so it buffers little. Handshakes cost the
+ * server no resources. If too many clients stall in a handshake, the oldest one is dropped. With
+ * libmicrohttpd's own TLS, each such client would cause a busy loop.
  *
  * While memory is short, fewer handshakes run at once. Further clients wait in the listen backlog
  * until a handshake ends, or has stalled for three seconds.
@@ -18,7 +19,7 @@
 
 #include "base/bytes.h"
 #include "base/status.h"
-#include "net/tls_credentials.h"
+#include "net/tls/credentials.h"
 
 struct ary_tls_terminator;
 
@@ -26,20 +27,21 @@ struct ary_tls_terminator_options {
 	int listen_fd;				 /* borrowed until ary_tls_terminator_quiesce */
 	struct ary_tls_credentials *credentials; /* borrowed until start returns */
 	/* Hands FD, a non-blocking socket, to the server. Returns false if the server has no room
-	 * now; the caller then still owns FD. Called on the TLS thread, until
+	 * now; the caller then still owns FD. Called on one TLS thread at a time, until
 	 * ary_tls_terminator_quiesce. */
 	bool (*take)(void *context, int fd);
 	/* Reports why the client with the numeric address CLIENT (empty: unknown) was refused. May
-	 * be NULL. Called on the TLS thread. */
+	 * be NULL. Called on any TLS thread. */
 	void (*refused)(const char *client, const char *reason);
 	/* Returns how many connections fit into memory now, without handshakes. May be NULL. Called
-	 * on the TLS thread, until ary_tls_terminator_quiesce. */
+	 * on one TLS thread at a time, until ary_tls_terminator_quiesce. */
 	uint64_t (*sessions_max)(void *context);
 	void *context;
 	/* Gets the wait in the listen backlog (ary_net_backlog_ms). May be NULL. Borrowed until
 	 * ary_tls_terminator_quiesce. */
 	_Atomic uint64_t *backlog_ms;
 	struct ary_bytes plain_reply;  /* sent to clients that speak HTTP without TLS; borrowed */
+	unsigned threads;	       /* at least 1 */
 	unsigned handshakes_max;       /* most handshakes in progress at once */
 	unsigned connections_max;      /* most connections, not counting handshakes */
 	uint64_t handshake_timeout_ms; /* from accept to the end of the handshake */
@@ -49,7 +51,7 @@ struct ary_tls_terminator_options {
 	uint64_t key_bytes_max;
 };
 
-/* Starts the TLS terminator and its thread. The caller owns *OUT. Fails with BUSY or NO_MEMORY. */
+/* Starts the TLS terminator and its threads. The caller owns *OUT. Fails with BUSY or NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_tls_terminator_start(
 	const struct ary_tls_terminator_options *options, struct ary_tls_terminator **out,
 	struct ary_error *err);
