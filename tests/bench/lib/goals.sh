@@ -62,6 +62,7 @@ print_goals() {
 	printf '\n## Goals\n\n'
 	begin_table goal limit "${shown[@]}" verdict
 	print_read_goals
+	print_https_goals
 	cost_goal 'PUT 256 KB binary' Redis 1.3
 	goal 'PUT 100 B: requests a second / inline-sync' least 5 'PUT 100 B' rate inline-sync
 	goal 'PUT 100 B: requests a second / webdis' least 1.2 'PUT 100 B' rate webdis

@@ -42,8 +42,7 @@ compare_gets() {
 compare_https() {
 	local case=$1 set=("keys=$2" "${@:3}") name
 	is_wanted "$case" && can_have HTTPS openssl || return 0
-	openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 1 \
-		-subj /CN=localhost -keyout "$work/tls.key" -out "$work/tls.crt" 2>/dev/null
+	make_certificate
 	"$program" token bench write user/ >"$work/tokens" 2>"$work/token"
 	start_ours --tls-cert "$work/tls.crt" --tls-key "$work/tls.key" --tokens "$work/tokens"
 	start_nginx_for "$2" tls
