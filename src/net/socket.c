@@ -4,7 +4,6 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <limits.h>
 #include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -18,7 +17,6 @@
 
 #include "base/bytes.h"
 #include "base/number.h"
-#include "net/buffers.h"
 
 enum { BACKLOG = 1024 };
 
@@ -379,9 +377,6 @@ uint16_t ary_net_local_port(int fd)
 
 /* ---- Streams and hijacked sockets ---- */
 
-/* For a streamed reply: how many unsent bytes the kernel may buffer in the socket. */
-enum { UNSENT_BYTES_MAX = 256 * 1024 };
-
 enum { DISCARD_BYTES = 16 * 1024, DISCARDS_MAX = 256 };
 
 bool ary_net_send_some(int fd, const void *data, size_t size, size_t *sent_out)
@@ -404,26 +399,17 @@ void ary_net_discard(int fd)
 			return;
 }
 
-void ary_net_reset(int fd)
+void ary_net_reset_on_close(int fd)
 {
 	const struct linger now = {.l_onoff = 1, .l_linger = 0};
 
 	(void)setsockopt(fd, SOL_SOCKET, SO_LINGER, &now, sizeof(now));
-	ary_net_close(fd);
 }
 
-/* Ignores errors: these options exist only for TCP sockets, and the stream works without them. */
-void ary_net_prepare_stream(int fd, uint64_t timeout_ms)
+void ary_net_reset(int fd)
 {
-	const unsigned timeout = timeout_ms < INT_MAX ? (unsigned)timeout_ms : INT_MAX;
-	const int on = 1;
-	const int off = 0;
-	const int unsent = (int)ary_buffers_fit(UNSENT_BYTES_MAX);
-
-	(void)setsockopt(fd, IPPROTO_TCP, TCP_CORK, &off, sizeof(off));
-	(void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
-	(void)setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent, sizeof(unsent));
-	(void)setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &timeout, sizeof(timeout));
+	ary_net_reset_on_close(fd);
+	ary_net_close(fd);
 }
 
 int ary_net_duplicate(int fd)

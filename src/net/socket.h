@@ -69,10 +69,8 @@ void ary_net_discard(int fd);
 /* Closes socket FD with a TCP reset, which drops unsent data. The peer sees a broken connection. */
 void ary_net_reset(int fd);
 
-/* Prepares socket FD for a stream that may last for hours. Turns off Nagle's algorithm, and limits
- * the unsent bytes in the kernel. The connection breaks if sent data stays unacknowledged for
- * TIMEOUT_MS. */
-void ary_net_prepare_stream(int fd, uint64_t timeout_ms);
+/* Makes a later close of socket FD act as ary_net_reset. */
+void ary_net_reset_on_close(int fd);
 
 /* Returns a duplicate of the socket descriptor FD, which the caller owns. Returns -1 if the process
  * is out of descriptors. */

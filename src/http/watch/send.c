@@ -137,7 +137,8 @@ enum ary_sent ary_watcher_send(struct ary_watchers *watchers, struct ary_watcher
 
 	ARY_CHECK(!watcher->chunk);
 	fit_pair(watchers, watcher, frame);
-	if (bytes.size > 0 && !ary_net_send_some(watcher->fd, bytes.data, bytes.size, &sent)) {
+	if (bytes.size > 0 &&
+	    !ary_sender_send(&watcher->sender, watcher->fd, bytes, watchers->now_ms, &sent)) {
 		ary_watcher_destroy(watchers, watcher, false);
 		return ARY_SENT_GONE;
 	}
@@ -167,7 +168,7 @@ bool ary_watcher_send_rest(struct ary_watchers *watchers, struct ary_watcher *wa
 
 	if (watcher->chunk == NULL)
 		return true;
-	if (!ary_net_send_some(watcher->fd, rest->data, rest->size, &sent)) {
+	if (!ary_sender_send(&watcher->sender, watcher->fd, *rest, watchers->now_ms, &sent)) {
 		ary_watcher_destroy(watchers, watcher, false);
 		return false;
 	}

@@ -216,7 +216,7 @@ static void subscribe(struct ary_watchers *watchers, struct ary_subscription *su
 		return;
 	}
 	ary_stalled_track(&watcher->tracked, watcher->fd);
-	ary_net_prepare_stream(watcher->fd, watchers->options.reply_timeout_ms);
+	ary_sender_init(&watcher->sender, watcher->fd, watchers->options.reply_timeout_ms);
 	frame.bytes = ary_buf_view(&subscription->head);
 	watcher->state = ARY_WATCHER_UNSYNCED;
 	ary_watcher_add(watchers, watcher);

@@ -24,6 +24,7 @@
 #include "http/watch/topics.h"
 #include "http/watch/watchers.h"
 #include "net/poller.h"
+#include "net/sender.h"
 #include "net/stalled.h"
 #include "store/feed/feed.h"
 
@@ -56,6 +57,7 @@ struct ary_watcher {
 	/* Depending on `state`, the timer is for the next heartbeat, the send or close timeout, or
 	 * the end of a pause or long poll. */
 	struct ary_timer timer;
+	struct ary_sender sender;
 	struct ary_tracked_socket tracked; /* of `fd` */
 	struct ary_topic *topic;
 	struct ary_feed *feed; /* for catching up; NULL: the client is up to date at `seq` */

@@ -152,7 +152,11 @@ struct ary_tls_connection *ary_tls_worker_accept(struct ary_tls_worker *worker, 
 							: 0;
 	if (status != ARY_OK)
 		return NULL;
-	ary_net_prepare_stream(fd, options->reply_timeout_ms);
+	struct ary_tls_connection *connection =
+		ary_tls_connection_create(fd, options->key_bytes_max);
+	if (connection == NULL)
+		return NULL;
+	ary_sender_init(&connection->sender, fd, options->reply_timeout_ms);
 	ary_buffers_bound_tcp(fd);
-	return ary_tls_connection_create(fd, options->key_bytes_max);
+	return connection;
 }

@@ -14,6 +14,7 @@
 #include <sys/socket.h>
 
 #include "base/alloc.h"
+#include "env/env.h"
 #include "net/buffers.h"
 #include "net/socket.h"
 #include "net/tls/tls_private.h"
@@ -80,6 +81,10 @@ void ary_tls_connection_end_session(struct ary_tls_connection *connection)
 
 void ary_tls_connection_destroy(struct ary_tls_connection *connection)
 {
+	/* The reply is cut off anyway, so the kernel need not keep its part for a stalled
+	 * client. */
+	if (connection->unsent.size > 0)
+		ary_net_reset_on_close(connection->client.fd);
 	ary_tls_connection_end_session(connection);
 	ary_stalled_untrack(&connection->tracked);
 	close_side(&connection->client);
@@ -118,6 +123,13 @@ static bool has_unsent(const struct ary_tls_connection *connection)
 	return connection->unsent.size > 0;
 }
 
+static bool send_to_client(struct ary_tls_connection *connection, struct ary_bytes bytes,
+			   size_t *sent_out)
+{
+	return ary_sender_send(&connection->sender, connection->client.fd, bytes,
+			       ary_monotonic_ms(ary_env_posix()), sent_out);
+}
+
 /* GnuTLS's push function: sends DATA to the client, and keeps in `unsent` the bytes that the socket
  * does not take. GnuTLS could buffer these bytes itself, but it loses count of them if the client
  * asks for a key update meanwhile. */
@@ -127,7 +139,7 @@ static ssize_t push(gnutls_transport_ptr_t context, const void *data, size_t siz
 	size_t sent = 0;
 
 	if (!has_unsent(connection) && !connection->is_corked &&
-	    !ary_net_send_some(connection->client.fd, data, size, &sent)) {
+	    !send_to_client(connection, (struct ary_bytes){data, size}, &sent)) {
 		errno = EPIPE;
 		return -1;
 	}
@@ -147,8 +159,8 @@ static bool flush(struct ary_tls_connection *connection)
 
 	if (!has_unsent(connection))
 		return true;
-	if (!ary_net_send_some(connection->client.fd, unsent->data + connection->unsent_from,
-			       unsent->size - connection->unsent_from, &sent))
+	if (!send_to_client(connection,
+			    ary_bytes_skip(ary_buf_view(unsent), connection->unsent_from), &sent))
 		return false;
 	connection->unsent_from += sent;
 	if (connection->unsent_from < unsent->size)

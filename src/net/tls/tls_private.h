@@ -14,6 +14,7 @@
 #include "base/bytes.h"
 #include "net/client_address.h"
 #include "net/poller.h"
+#include "net/sender.h"
 #include "net/stalled.h"
 #include "net/tls/credentials.h"
 
@@ -58,6 +59,7 @@ struct ary_tls_connection {
 	uint64_t relayed_bytes;		   /* in both directions */
 	uint64_t deadline_ms;		   /* when `state` times out, if that state has a timeout */
 	struct ary_tls_side client;	   /* the encrypted socket */
+	struct ary_sender sender;	   /* of `client` */
 	struct ary_tracked_socket tracked; /* of `client` */
 	/* the client's address; saved here, because the socket forgets it after a disconnect */
 	char address[ARY_CLIENT_ADDRESS_BYTES];

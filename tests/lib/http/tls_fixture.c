@@ -68,7 +68,8 @@ struct tls_fixture *tls_start(void **state, struct ary_tls_terminator_options op
 	options.take = take;
 	options.context = &fixture;
 	options.handshake_timeout_ms = TLS_TIMEOUT_MS;
-	options.reply_timeout_ms = TLS_TIMEOUT_MS;
+	if (options.reply_timeout_ms == 0)
+		options.reply_timeout_ms = TLS_TIMEOUT_MS;
 	assert_int_equal(ary_tls_terminator_start(&options, &fixture.front, NULL), ARY_OK);
 	ary_tls_credentials_unref(options.credentials);
 	*state = &fixture;

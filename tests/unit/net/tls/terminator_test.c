@@ -197,6 +197,31 @@ TEST(keys_are_renewed_in_time)
 						 .priority = "NORMAL:-VERS-ALL:+VERS-TLS1.2"});
 }
 
+TEST_WITH(a_client_that_reads_nothing_is_reset, NULL, tls_tear_down)
+{
+	const struct ary_tls_terminator_options options = {
+		.threads = 1,
+		.handshakes_max = 1,
+		.connections_max = 1,
+		.reply_timeout_ms = 500,
+	};
+	struct tls_fixture *fixture = tls_start(state, options);
+	static char bytes[64 * 1024];
+	struct tls_client client;
+	ssize_t got;
+
+	tls_open_client(fixture, &client);
+	int fd = tls_next_taken(fixture);
+	while (send(fd, bytes, sizeof(bytes), MSG_NOSIGNAL) > 0)
+		continue;
+	do
+		got = recv(client.fd, bytes, sizeof(bytes), 0);
+	while (got > 0);
+	assert_int_equal(got, -1);
+	ary_net_close(fd);
+	tls_close_client(&client);
+}
+
 static uint64_t processor_ms(void)
 {
 	struct timespec time;
