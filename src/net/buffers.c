@@ -101,10 +101,6 @@ void ary_buffers_bound_pair(int fd)
 
 bool ary_buffers_widen_pair(int fd)
 {
-	int domain = AF_UNSPEC;
-	socklen_t size = sizeof(domain);
-
 	return cap_bytes() != UINT64_MAX &&
-	       getsockopt(fd, SOL_SOCKET, SO_DOMAIN, &domain, &size) == 0 && domain == AF_UNIX &&
 	       set_option(fd, SOL_SOCKET, SO_SNDBUF, ARY_BUFFERS_WIDE_BYTES / 2);
 }

@@ -36,7 +36,7 @@ void ary_buffers_bound_tcp(int fd);
 void ary_buffers_bound_pair(int fd);
 
 /* Raises that bound to ARY_BUFFERS_WIDE_BYTES. The caller limits the number of such sockets. False:
- * nothing has changed, because FD is no end of a pair, or memory is ample. */
+ * nothing has changed, because memory is ample. */
 bool ary_buffers_widen_pair(int fd);
 
 #endif

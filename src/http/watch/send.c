@@ -102,9 +102,9 @@ static bool make_chunk(struct ary_watchers *watchers, struct ary_watch_frame *fr
 static void block(struct ary_watchers *watchers, struct ary_watcher *watcher)
 {
 	ary_watcher_move(watchers, watcher, ARY_WATCHER_BLOCKED);
-	/* A wide pair hides a slow client's progress. The TLS thread sees it, and has the same
+	/* A socket pair hides a slow client's progress. The TLS thread sees it, and has the same
 	 * timeout. */
-	if (watcher->is_wide)
+	if (watchers->options.is_behind_tls)
 		ary_timer_clear(&watchers->timers, &watcher->timer);
 	else
 		ary_timer_set(&watchers->timers, &watcher->timer,
@@ -136,7 +136,8 @@ enum ary_sent ary_watcher_send(struct ary_watchers *watchers, struct ary_watcher
 	size_t sent = 0;
 
 	ARY_CHECK(!watcher->chunk);
-	fit_pair(watchers, watcher, frame);
+	if (watchers->options.is_behind_tls)
+		fit_pair(watchers, watcher, frame);
 	if (bytes.size > 0 &&
 	    !ary_sender_send(&watcher->sender, watcher->fd, bytes, watchers->now_ms, &sent)) {
 		ary_watcher_destroy(watchers, watcher, false);

@@ -36,6 +36,7 @@ struct ary_watchers_options {
 	struct ary_budget *slots;
 	struct ary_budget *flight_bytes; /* borrowed until stop; charged for buffered chunks */
 	uint64_t reply_timeout_ms;
+	bool is_behind_tls; /* the sockets are pairs that lead to the TLS terminator */
 };
 
 /* Starts the watchers thread. Returns owned. Fails with BUSY, IO or NO_MEMORY. */

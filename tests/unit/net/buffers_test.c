@@ -96,7 +96,6 @@ TEST(a_connection_holds_little_and_keeps_window_scaling)
 	struct link link;
 
 	open_link(&link);
-	assert_false(ary_buffers_widen_pair(link.fd));
 	assert_in_range(fill(link.fd), 1, 600 * KIB);
 	assert_int_not_equal(ary_net_tcp_info(link.fd).tcpi_rcv_wscale, 0);
 	close_link(&link);

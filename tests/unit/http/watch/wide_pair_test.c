@@ -64,7 +64,8 @@ static void start(uint64_t reply_timeout_ms)
 {
 	const struct ary_watchers_options options = {.slots = &slots,
 						     .flight_bytes = &flight_bytes,
-						     .reply_timeout_ms = reply_timeout_ms};
+						     .reply_timeout_ms = reply_timeout_ms,
+						     .is_behind_tls = true};
 
 	assert_int_equal(ary_watchers_start(&options, &watchers, NULL), ARY_OK);
 }
@@ -167,19 +168,15 @@ TEST(a_third_backup_gets_a_wide_pair_only_when_a_client_leaves)
 	leave(third, 0);
 }
 
-TEST(a_wide_pair_leaves_the_timeout_to_the_tls_thread)
+TEST(wide_and_narrow_pairs_leave_the_timeout_to_the_tls_thread)
 {
 	start(100);
 	struct pair backup = begin_reply(false);
+	struct pair watch = begin_reply(true);
 
-	/* Each of these watches is disconnected after one timeout. */
-	for (int i = 0; i < 3; i++) {
-		struct pair watch = begin_reply(true);
-
-		await_watchers(1);
-		leave(watch, 1);
-	}
-	assert_int_equal(ary_budget_used(&slots), 1);
+	ary_thread_sleep(500);
+	assert_int_equal(ary_budget_used(&slots), 2);
+	leave(watch, 1);
 	assert_true(read_reply(backup, SIZE_MAX) > (size_t)KEYS * VALUE_BYTES);
 	leave(backup, 0);
 }
