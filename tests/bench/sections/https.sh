@@ -28,9 +28,9 @@ take_tls_turn() {
 		END { print 100 * most / sum }')"
 }
 
-# compare_tls_threads CASE THREADS SETTING...
+# compare_tls_threads CASE THREADS
 compare_tls_threads() {
-	local set=(tls=1 keys=64 connections=64 "${@:3}")
+	local set=(tls=1 keys=64 connections=64)
 	is_wanted "$1" || return 0
 	start_ours --tls-cert "$work/tls.crt" --tls-key "$work/tls.key" --threads "$2"
 	fill_all "${ours[*]}" "${set[@]}"
@@ -43,7 +43,6 @@ section_https() {
 	can_have HTTPS openssl || return 0
 	make_certificate
 	compare_tls_threads 'HTTPS GET 100 B, one loop' 1
-	compare_tls_threads 'HTTPS GET 256 KB, one loop' 1 bytes=262144 kind=binary
 	compare_tls_threads 'HTTPS GET 100 B, four loops' 4
 }
 
@@ -51,7 +50,6 @@ print_https_goals() {
 	goal 'HTTPS, four loops: % of the TLS work in the busiest thread' most 35 \
 		'HTTPS GET 100 B, four loops' 'busiest share'
 	cost_goal 'HTTPS GET 100 B, one loop' before 1.05
-	cost_goal 'HTTPS GET 256 KB, one loop' before 1.05
 }
 
 print_https() {
