@@ -125,7 +125,8 @@ def stop_leader(cluster, node):
     """The leader gets SIGTERM while the link carries a transaction of NODE, which must succeed."""
     cluster.stop_clients([cluster.leader])
     goal = cluster.network.bytes_sent(node.number) + MB // 5
-    reply = ThreadPoolExecutor().submit(transact, 3 * MB // 2, cluster, node)
+    size = MB if cluster.network.link.loss else 3 * MB  # seconds, but within the shutdown timeout
+    reply = ThreadPoolExecutor().submit(transact, size, cluster, node)
     cluster.wait_for("the node sends", lambda: cluster.network.bytes_sent(node.number) > goal)
     cluster.may_fail.set()
     with timed(cluster, "stop"):
