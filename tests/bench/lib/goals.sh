@@ -49,6 +49,14 @@ print_user_goals() {
 	goal 'p99 of the others beside a flood / without' most 3 'beside a flood' p99 calm
 }
 
+print_sync_goals() {
+	local case
+	for case in "${sync_cases[@]}"; do
+		goal "$case: processor time / list" most 3 "$case" 'sync / list'
+	done
+	goal 'full backup: processor time / before' most 1.05 'full backup' 'cpu ms' before
+}
+
 # These goals need --before.
 print_instruction_goals() {
 	local method
@@ -84,6 +92,7 @@ print_goals() {
 	goal 'cache: peak size of the directory / its bound' most 1 'cache, zipfian' 'of bound'
 	goal 'cache: hit ratio / that of LRU' least 0.9 'cache, zipfian' 'of LRU'
 	print_user_goals
+	print_sync_goals
 	print_tail_goals
 	[[ ${shown[*]} != *before ]] || print_instruction_goals
 }

@@ -31,7 +31,7 @@ load() {
 # fill SERVER SETTING...: stores each key once, in the fastest way that the server has. For ours,
 # that is /changes for text of less than 10,000 bytes, and otherwise PUT.
 fill() {
-	local name=$1 url=${url_of[$1]} all="${*:2} ${settings_of[$1]}"
+	local name=$1 url=${url_of[$1]} all="${*:2} ${settings_of[$1]}" token=()
 	shift
 	if [[ $name = nginx ]]; then
 		(cd "$www/keys" && "$tools/load" files "$@")
@@ -41,8 +41,9 @@ fill() {
 	elif [[ $all =~ protocol=etcd|kind=binary|tls=1|bytes=[0-9]{5} ]]; then
 		(load fill "$name" "$@")
 	else
-		"$tools/load" print "$@" protocol=lines |
-			curl -sS --fail-with-body --noproxy '*' -X POST -T - "$url/changes"
+		[[ ! $all =~ token=([^ ]+) ]] || token=(--oauth2-bearer "${BASH_REMATCH[1]}")
+		"$tools/load" print "$@" protocol=lines | curl -sS --fail-with-body --noproxy '*' \
+			"${token[@]}" -X POST -T - "$url/changes"
 	fi >"$work/$name.fill" 2>&1 || fail_showing "$work/$name.fill" "$name cannot be filled"
 }
 
@@ -89,14 +90,21 @@ warm_up() {
 	done
 }
 
-# take_turn CASE SERVER SETTING...: the processor time includes what the server does after its last
-# reply.
+# count_cpu SERVER COMMAND...: sets $used_us to the processor time that the server needs for
+# COMMAND, with what it does after its last reply.
+count_cpu() {
+	local begin_us
+	begin_us=$(cpu_us "$1") || fail_server "$1" "has ended"
+	"${@:2}"
+	await_idle "$1" 30
+	used_us=$(($(cpu_us "$1") - begin_us))
+}
+
+# take_turn CASE SERVER SETTING...
 take_turn() {
-	local case=$1 name=$2 begin_us cpu
-	begin_us=$(cpu_us "$name") || fail_server "$name" "has ended"
-	load run "$name" "ms=$turn_ms" "${@:3}"
-	await_idle "$name" 30
-	cpu="($(cpu_us "$name") - $begin_us) / $requests"
+	local case=$1 name=$2 used_us cpu
+	count_cpu "$name" load run "$name" "ms=$turn_ms" "${@:3}"
+	cpu="$used_us / $requests"
 	sample "$case" "$name" cpu "$cpu"
 	sample "$case" "$name" rate "$requests * 1e6 / $took_us"
 	sample "$case" "$name" p99 "$p99_us / 1000"

@@ -7,7 +7,7 @@
 # Which command shows that a package is there.
 declare -A command_of=([nginx]=nginx [redis-server]=redis-server [webdis]=webdis
 	[etcd-server]=etcd [valgrind]=valgrind [openssl]=openssl [e2fsprogs]=mkfs.ext4 [iproute2]=ip
-	[nftables]=nft)
+	[nftables]=nft [nodejs]=node)
 policy=/usr/sbin/policy-rc.d
 made_policy=no
 as_root=()
@@ -16,6 +16,8 @@ as_root=()
 is_installed() {
 	if [[ $1 = libfuse3-dev ]]; then
 		pkg-config --exists fuse3
+	elif [[ $1 = libnghttp2-dev ]]; then
+		pkg-config --exists libnghttp2
 	elif [[ $1 = python3-cryptography ]]; then
 		/usr/bin/python3 -c 'import cryptography' 2>/dev/null
 	else
@@ -75,7 +77,8 @@ build_tool() {
 }
 
 build_tools() {
-	build_tool load 'gnutls nettle' "$root"/tests/bench/load/*.c
+	get_peers libnghttp2-dev
+	build_tool load 'gnutls libnghttp2' "$root"/tests/bench/load/*.c
 	build_tool bare_http libmicrohttpd "$root/tests/bench/bare_http.c"
 	! is_installed libfuse3-dev || build_tool slow_disk fuse3 "$root/tests/bench/slow_disk.c"
 }

@@ -59,10 +59,14 @@ make_results() {
 	{ print_losses && print_goals && print_sections; } | cat -s >"$root_of_build/results.md"
 }
 
-# headline TEXT CASE PEER [NAME-OF-PEER]
+# headline TEXT CASE PEER...
 headline() {
-	printf '| %s | %s | %s µs | %s: %s µs |\n' "$1" "$(figure "$2" aryavarth rate)" \
-		"$(figure "$2" aryavarth cpu)" "${4:-$3}" "$(figure "$2" "$3" cpu)"
+	local peer theirs=
+	for peer in "${@:3}"; do
+		theirs+="${theirs:+, }${peer/etcd/etcd (gRPC)}: $(figure "$2" "$peer" cpu) µs"
+	done
+	printf '| %s | %s | %s µs | %s |\n' "$1" "$(figure "$2" aryavarth rate)" \
+		"$(figure "$2" aryavarth cpu)" "$theirs"
 }
 
 # The figures that README.md shows too.
@@ -73,9 +77,9 @@ print_headlines() {
 	headline 'GET of 100 B, a million keys' 'GET 100 B' Redis
 	headline 'GET of 1 KB of JSON, a million keys' 'GET 1 KB JSON' nginx
 	headline 'GET of 256 KB, a thousand keys' 'GET 256 KB binary' nginx
-	headline 'durable PUT of 100 B, a million keys' 'PUT 100 B' Redis
-	headline 'durable PUT of 100 B on three nodes, 100,000 keys' 'three nodes, PUT 100 B' \
-		etcd 'etcd, by its JSON gateway'
+	headline 'durable PUT of 100 B, a million keys' 'PUT 100 B' Redis etcd
+	headline 'durable PUT of 100 B on three nodes, 100,000 keys' 'three nodes, PUT 100 B' etcd
+	headline 'linearizable GET of 100 B on three nodes' 'three nodes, GET 100 B' etcd
 }
 
 print_page() {
@@ -100,9 +104,13 @@ print_page() {
 		Processor time (CPU time), in microseconds (us), is the steadiest figure. It counts
 		user and system time of all threads and processes of a server, until the server is
 		idle again. The client shares the processors, and so limits the rates. Redis gets
-		its own protocol, without pipelining. etcd gets requests through its JSON gateway,
-		which costs it more than gRPC. Options are the defaults unless a section names
-		others.
+		its own protocol, without pipelining. Options are the defaults unless this page
+		names others.
+
+		etcd gets gRPC, through the library nghttp2. Where another server has 64
+		connections, etcd has 64 streams on one connection, which costs it less. For values
+		of 100 B it runs with `GOGC=800`, and each node of a cluster has a third of the
+		processors, rounded up, as `GOMAXPROCS`. Both lower its processor time.
 	END
 	print_losses
 	print_sections

@@ -10,6 +10,7 @@ threads=$(($(nproc) - 1))          # as many as ours takes by default
 ((threads <= 8)) || threads=8
 in_memory=                         # a folder on tmpfs, while a section has one
 beneath=()                         # a command that runs ours and the bare server, if any
+etcd_tuning=(GOGC=800)             # saves etcd processor time, but only with small values
 
 # answers CURL-ARGUMENT...: the answer, if there is one, is in $work/answer.
 answers() {
@@ -133,8 +134,8 @@ start_etcd() {
 begin_etcd() {
 	choose_port
 	reach "$1" etcd "$port"
-	spawn "$1" etcd --name "$1" --data-dir "$data/$1" --logger zap --log-level error \
-		--quota-backend-bytes 8589934592 \
+	spawn "$1" env "${etcd_tuning[@]}" etcd --name "$1" --data-dir "$data/$1" \
+		--logger zap --log-level error --quota-backend-bytes 8589934592 \
 		--listen-client-urls "${url_of[$1]}" --advertise-client-urls "${url_of[$1]}" \
 		--listen-peer-urls "$2" --initial-advertise-peer-urls "$2" --initial-cluster "$3"
 }

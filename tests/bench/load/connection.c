@@ -10,6 +10,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "bench/load/grpc.h"
+
 enum { TIMEOUT_SECONDS = 60 };
 
 uint64_t load_now_us(void)
@@ -60,7 +62,7 @@ static void start_tls(struct load_connection *connection)
 }
 
 /* Sending blocks, because a server reads a whole request before it replies. Receiving does not. */
-void load_connect(struct load_connection *connection, int epoll_fd)
+static int open_socket(struct load_connection *connection, int epoll_fd)
 {
 	union {
 		struct sockaddr_in in;
@@ -78,7 +80,15 @@ void load_connect(struct load_connection *connection, int epoll_fd)
 		   "SO_SNDTIMEO");
 	check_call(connect(fd, &address.any, sizeof(address.in)) == 0, "connect");
 	check_call(epoll_ctl(epoll_fd, EPOLL_CTL_ADD, fd, &event) == 0, "epoll_ctl");
-	connection->fd = fd;
+	return fd;
+}
+
+void load_connect(struct load_connection *connection, int epoll_fd)
+{
+	if (strcmp(load_settings.protocol, "etcd") != 0)
+		connection->fd = open_socket(connection, epoll_fd);
+	else if (!load_grpc_is_started())
+		load_grpc_start(open_socket(connection, epoll_fd));
 	connection->exchange.request = load_alloc(load_buffer_bytes());
 	connection->exchange.reply = load_alloc(load_buffer_bytes());
 	if (load_settings.tls)
@@ -89,7 +99,8 @@ void load_disconnect(struct load_connection *connection)
 {
 	if (connection->tls != NULL)
 		gnutls_deinit(connection->tls);
-	close(connection->fd);
+	if (!load_grpc_is_started())
+		close(connection->fd);
 	free(connection->exchange.request);
 	free(connection->exchange.reply);
 }
@@ -103,6 +114,10 @@ void load_send(struct load_connection *connection, const struct load_protocol *p
 	exchange->reply_size = 0;
 	protocol->format(exchange);
 	connection->sent_us = load_now_us();
+	if (load_grpc_is_started()) {
+		load_grpc_submit(connection);
+		return;
+	}
 	for (size_t size = exchange->request_size; size > 0;) {
 		ssize_t sent = connection->tls != NULL
 				       ? gnutls_record_send(connection->tls, bytes, size)
@@ -134,6 +149,8 @@ static bool receive(struct load_connection *connection)
 
 bool load_receive(struct load_connection *connection, const struct load_protocol *protocol)
 {
+	if (load_grpc_is_started())
+		return protocol->check(&connection->exchange);
 	while (receive(connection)) {
 		if (protocol->check(&connection->exchange))
 			return true;
@@ -153,6 +170,8 @@ int load_wait(int epoll_fd, uint64_t until_us, struct epoll_event events[LOAD_EV
 {
 	struct timespec timeout = {.tv_sec = TIMEOUT_SECONDS};
 
+	if (load_grpc_is_started())
+		load_grpc_flush();
 	if (until_us > 0) {
 		uint64_t now_us = load_now_us(), us = until_us > now_us ? until_us - now_us : 0;
 
@@ -163,5 +182,7 @@ int load_wait(int epoll_fd, uint64_t until_us, struct epoll_event events[LOAD_EV
 	if (ready == 0 && until_us == 0)
 		load_die("no reply for %d seconds", TIMEOUT_SECONDS);
 	check_call(ready >= 0 || errno == EINTR, "epoll_pwait2");
-	return ready > 0 ? ready : 0;
+	if (ready <= 0)
+		return 0;
+	return load_grpc_is_started() ? load_grpc_receive(events) : ready;
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* A connection of the load generator, with at most one request in flight. Every function ends the
- * process if it fails. */
+/* A connection of the load generator, with at most one request in flight. For etcd it is a stream
+ * of HTTP/2 (grpc.h). Every function ends the process if it fails. */
 #ifndef ARY_TESTS_BENCH_LOAD_CONNECTION_H
 #define ARY_TESTS_BENCH_LOAD_CONNECTION_H
 
@@ -9,11 +9,18 @@
 
 #include "bench/load/load.h"
 
-enum { LOAD_EVENTS_MAX = 256 };
+/* One for each connection of the open loop, because all streams can close at once. */
+enum { LOAD_EVENTS_MAX = 2 * LOAD_CONNECTIONS_MAX };
+
+struct load_call {
+	size_t sent_bytes;
+	bool is_ok;
+};
 
 struct load_connection {
 	int fd;
-	gnutls_session_t tls; /* NULL without TLS */
+	gnutls_session_t tls;  /* NULL without TLS */
+	struct load_call call; /* only with gRPC */
 	struct load_exchange exchange;
 	uint64_t sent_us;
 };

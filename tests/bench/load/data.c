@@ -198,6 +198,9 @@ void load_name(uint64_t key, char name[LOAD_KEY_BYTES_MAX])
 	if (token_count > 0)
 		snprintf(name, LOAD_KEY_BYTES_MAX, "%s/%u/doc", load_settings.prefix,
 			 (unsigned)key);
+	else if (load_settings.users > 0)
+		snprintf(name, LOAD_KEY_BYTES_MAX, "%s/%u/%07u", load_settings.prefix,
+			 (unsigned)(key % load_settings.users), (unsigned)key);
 	else
 		snprintf(name, LOAD_KEY_BYTES_MAX, "%s/%03u/%07u", load_settings.prefix,
 			 (unsigned)(key % 1000), (unsigned)key);

@@ -9,11 +9,13 @@
 #include <stdint.h>
 
 enum { LOAD_KEY_BYTES_MAX = 64, LOAD_STAMP_BYTES = 16, LOAD_HEAD_BYTES_MAX = 4096 };
+enum { LOAD_CONNECTIONS_MAX = 1000 };
 
 /* main.c explains each setting. */
 struct load_settings {
 	const char *protocol, *prefix, *kind, *distribution, *token, *tokens;
-	uint64_t port, tls, keys, bytes, ttl, connections, ms, writes, pause_us, rate, seed, timing;
+	uint64_t port, tls, keys, users, bytes, ttl;
+	uint64_t connections, ms, writes, pause_us, rate, seed, timing;
 };
 
 /* A request for one key. The buffers have load_buffer_bytes. */

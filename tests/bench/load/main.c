@@ -21,6 +21,7 @@
  *   port, tls, token    where the server is; tls=1 for HTTPS; a bearer token
  *   tokens        a file with a token in each line: key N is PREFIX/N/doc, with the Nth token
  *   prefix, keys  the keys are PREFIX/123/0456123, up to ten million
+ *   users         key N is PREFIX/USER/N instead, where USER is N modulo this number
  *   kind, bytes   the values are json, hindi or binary, of 32 bytes or more
  *   ttl           of writes, in seconds
  *   distribution  uniform or zipfian; seed chooses the sequence
@@ -70,9 +71,10 @@ static const struct setting {
 	{"port", NULL, &load_settings.port, 1, 65535},
 	{"tls", NULL, &load_settings.tls, 0, 1},
 	{"keys", NULL, &load_settings.keys, 1, 10000000},
+	{"users", NULL, &load_settings.users, 1, 10000000},
 	{"bytes", NULL, &load_settings.bytes, 32, 1 << 26},
 	{"ttl", NULL, &load_settings.ttl, 0, UINT32_MAX},
-	{"connections", NULL, &load_settings.connections, 1, 1000},
+	{"connections", NULL, &load_settings.connections, 1, LOAD_CONNECTIONS_MAX},
 	{"ms", NULL, &load_settings.ms, 1, 3600000},
 	{"writes", NULL, &load_settings.writes, 0, 100},
 	{"pause_us", NULL, &load_settings.pause_us, 0, 999999},

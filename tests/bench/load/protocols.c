@@ -2,8 +2,8 @@
 /* How the load generator asks each server, and which replies it accepts. */
 #include "bench/load/protocols.h"
 
+#include <arpa/inet.h>
 #include <inttypes.h>
-#include <nettle/base64.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -199,48 +199,45 @@ static bool check_webdis(const struct load_exchange *exchange)
 	       load_expect(exchange, strstr(reply.body, "\"OK\"") != NULL);
 }
 
-static void add_base64(struct load_exchange *exchange, const char *bytes, size_t size)
+/* A gRPC message begins with a flag for compression, and its size in four bytes. */
+enum { GRPC_PREFIX_BYTES = 5 };
+
+/* Begins a length-delimited field of Protocol Buffers. */
+static void begin_field(struct load_exchange *exchange, int number, size_t size)
 {
-	base64_encode_raw(exchange->request + exchange->request_size, size, (const uint8_t *)bytes);
-	exchange->request_size += BASE64_ENCODE_RAW_LENGTH(size);
+	exchange->request[exchange->request_size++] = (char)(number << 3 | 2);
+	for (; size >= 0x80; size >>= 7)
+		exchange->request[exchange->request_size++] = (char)(size | 0x80);
+	exchange->request[exchange->request_size++] = (char)size;
 }
 
-/* The JSON gateway of etcd's API v3. */
+/* A PutRequest, or a RangeRequest for one key, which is linearizable by default. */
 static void format_etcd(struct load_exchange *exchange)
 {
-	static const char value_member[] = "\",\"value\":\"";
 	char name[LOAD_KEY_BYTES_MAX];
-	size_t size;
+	uint32_t size;
 
 	load_name(exchange->key, name);
-	size = strlen("{\"key\":\"\"}") + BASE64_ENCODE_RAW_LENGTH(strlen(name));
-	if (exchange->is_write)
-		size += strlen(value_member) + BASE64_ENCODE_RAW_LENGTH(load_settings.bytes);
-	load_add(exchange, "POST /v3/kv/%s", exchange->is_write ? "put" : "range");
-	load_add_head(exchange, size);
-	load_add(exchange, "{\"key\":\"");
-	add_base64(exchange, name, strlen(name));
+	exchange->request_size = GRPC_PREFIX_BYTES;
+	begin_field(exchange, 1, strlen(name));
+	load_add(exchange, "%s", name);
 	if (exchange->is_write) {
-		load_add(exchange, "%s", value_member);
-		add_base64(exchange, load_value_of(exchange->key), load_settings.bytes);
+		begin_field(exchange, 2, load_settings.bytes);
+		add_value(exchange);
 	}
-	load_add(exchange, "\"}");
+	size = htonl((uint32_t)(exchange->request_size - GRPC_PREFIX_BYTES));
+	exchange->request[0] = 0;
+	memcpy(exchange->request + 1, &size, sizeof(size));
 }
 
+/* The reply is complete, and grpc.c has checked its status. */
 static bool check_etcd(const struct load_exchange *exchange)
 {
-	static char *encoded;
-	struct load_http_reply reply;
-
-	if (!load_parse_http(exchange, &reply))
-		return false;
 	if (exchange->is_write)
-		return load_expect(exchange, strstr(reply.body, "\"revision\"") != NULL);
-	if (encoded == NULL)
-		encoded = load_alloc(load_buffer_bytes());
-	base64_encode_raw(encoded, load_settings.bytes,
-			  (const uint8_t *)load_value_of(exchange->key));
-	return load_expect(exchange, strstr(reply.body, encoded) != NULL);
+		return load_expect(exchange, exchange->reply_size > GRPC_PREFIX_BYTES);
+	return load_expect(exchange,
+			   memmem(exchange->reply, exchange->reply_size,
+				  load_value_of(exchange->key), load_settings.bytes) != NULL);
 }
 
 char *load_escape_value(uint64_t key, char *out)

@@ -60,6 +60,7 @@ start_cluster() {
 
 start_etcd_cluster() {
 	local n peers=() members=
+	local etcd_tuning=("${etcd_tuning[@]}" "GOMAXPROCS=$((($(nproc) + 2) / 3))")
 	can_have etcd etcd-server || return 0
 	for n in 1 2 3; do
 		choose_port

@@ -21,7 +21,7 @@ note_space() {
 
 # measure_disk CASE KIND: each key is written three times.
 measure_disk() {
-	local case=$1 count=$((8192 * keys / 1000000)) name running live
+	local case=$1 count=$((8192 * keys / 1000000)) name running live etcd_tuning=()
 	local set=("keys=$count" bytes=16384 "kind=$2")
 	is_wanted "$case" || return 0
 	live=$((count * (16384 + name_bytes)))

@@ -30,6 +30,7 @@ compare_puts() {
 
 section_durable() {
 	compare_puts 'PUT 100 B' 'webdis inline-sync' "keys=$keys"
+	local etcd_tuning=()
 	compare_puts 'PUT 16 KB JSON' '' keys=16384 bytes=16384
 	compare_puts 'PUT 256 KB binary' '' keys=1024 bytes=262144 kind=binary connections=16
 }

@@ -41,7 +41,8 @@ print_links() {
 		a round trip of 30 or 150 ms. Each client is on the host of its node. A figure is
 		the median latency divided by the round trip, so it includes fsyncs. Values have
 		100 B, and reads are linearizable. A watch counts from the start of a write at the
-		leader until its event arrives.
+		leader until its event arrives. Only here, etcd is asked through its JSON gateway,
+		which adds no round trip between nodes.
 
 		Each turn starts a new cluster. A client makes 15 requests, with pauses of 50 to
 		150 ms. A quiet cluster has one such client. Under load, 16 of them read at one

@@ -27,7 +27,7 @@ print_ycsb() {
 		The mixes of YCSB: A has 50 % updates, B has 5 %, and C only reads. The zipfian
 		constant is 0.99. There are a million keys and 64 connections, and the servers are
 		as in `durable`. Unlike in YCSB, a value has 100 B and is replaced whole. etcd has
-		only 50,000 keys, because it takes minutes to load a million.
+		only 50,000 keys, because it is slow to fill.
 	END
 	print_costs ycsb Redis etcd
 }
