@@ -7,14 +7,12 @@
 /* About how many short lines a turn scans. */
 enum { TURN_CHANGES = 2000 };
 
-/* A catch-up of this many turns is too long for the level. */
-static const uint64_t LEVEL_TURNS[ARY_SCHEDULE_LEVELS - 1] = {4, 32, 256};
-
 void ary_schedule_init(struct ary_schedule *schedule)
 {
 	for (size_t i = 0; i < ARY_SCHEDULE_LEVELS; i++)
 		TAILQ_INIT(&schedule->levels[i]);
 	schedule->last = 0;
+	schedule->is_shared = false;
 }
 
 bool ary_schedule_is_empty(const struct ary_schedule *schedule)
@@ -26,23 +24,26 @@ bool ary_schedule_is_empty(const struct ary_schedule *schedule)
 	return true;
 }
 
-/* The length of WATCHER's catch-up, as far as it is known. The seq tells nothing about a watcher
- * that may read through the index. */
-static uint64_t length_turns(const struct ary_watcher *watcher, uint64_t last_seq)
+/* How many more turns WATCHER will probably need. */
+static uint64_t expected_turns(const struct ary_watcher *watcher, uint64_t last_seq)
 {
-	if (watcher->share.turns > 0 || watcher->may_reset)
-		return watcher->share.turns;
-	return ary_less_u64(last_seq, watcher->seq) / TURN_CHANGES;
+	if (watcher->fetch != NULL)
+		return 0; /* a reader thread has the feed */
+	if (watcher->feed != NULL)
+		return ary_feed_seqs_to_scan(watcher->feed) / TURN_CHANGES;
+	uint64_t turns = ary_less_u64(last_seq, watcher->seq) / TURN_CHANGES;
+	/* Only its first turn shows whether it reads through the index. */
+	return watcher->may_reset ? ary_min_u64(turns, 1) : turns;
 }
 
 void ary_schedule_add(struct ary_schedule *schedule, struct ary_watcher *watcher, uint64_t last_seq)
 {
 	struct ary_schedule_share *share = &watcher->share;
-	uint64_t turns = length_turns(watcher, last_seq);
+	uint64_t turns = ary_max_u64(share->turns, expected_turns(watcher, last_seq));
 	/* A watcher also continues its slice after it has waited for its socket. */
 	bool continues = share->turns % ARY_SCHEDULE_SLICE_TURNS != 0;
 
-	while (share->level < ARY_SCHEDULE_LEVELS - 1 && turns >= LEVEL_TURNS[share->level]) {
+	while (share->level < ARY_SCHEDULE_LEVELS - 1 && turns >> share->level > 0) {
 		share->level++;
 		continues = false;
 	}
@@ -54,12 +55,16 @@ void ary_schedule_add(struct ary_schedule *schedule, struct ary_watcher *watcher
 
 struct ary_watcher *ary_schedule_next(struct ary_schedule *schedule)
 {
+	schedule->is_shared = !schedule->is_shared;
+	unsigned level = schedule->is_shared ? schedule->last : ARY_SCHEDULE_LEVELS - 1;
 	struct ary_watcher *watcher = NULL;
 
 	while (watcher == NULL) {
-		schedule->last = (schedule->last + 1) % ARY_SCHEDULE_LEVELS;
-		watcher = TAILQ_FIRST(&schedule->levels[schedule->last]);
+		level = (level + 1) % ARY_SCHEDULE_LEVELS;
+		watcher = TAILQ_FIRST(&schedule->levels[level]);
 	}
+	if (schedule->is_shared)
+		schedule->last = level;
 	watcher->share.turns++;
 	return watcher;
 }

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /* A multilevel feedback queue decides which unsynced watcher reads the next chunk of the log.
  *
- * A watcher's level follows the length of its catch-up: as expected from its seq, or as seen so
- * far. The levels take turns. So a short catch-up does not queue behind long ones, and no level
- * starves. Within a level, a watcher has many turns in a row. So in a storm of equal catch-ups, the
- * first is done long before the last.
+ * A watcher's level is the logarithm of the length of its catch-up: as expected, or as seen so far.
+ * The lowest level gets every second turn, so a short catch-up does not wait for long ones. All
+ * levels share the other turns, so none starves. Within a level, a watcher has many turns in a row.
+ * So in a storm of equal catch-ups, the first is done long before the last.
  *
  * Threads: the watchers thread. */
 #ifndef ARY_HTTP_WATCH_SCHEDULE_H
@@ -15,11 +15,12 @@
 
 #include "http/watch/topics.h"
 
-enum { ARY_SCHEDULE_LEVELS = 4, ARY_SCHEDULE_SLICE_TURNS = 128 };
+enum { ARY_SCHEDULE_LEVELS = 16, ARY_SCHEDULE_SLICE_TURNS = 128 };
 
 struct ary_schedule {
 	struct ary_watcher_list levels[ARY_SCHEDULE_LEVELS];
-	unsigned last; /* the level that had the last turn */
+	unsigned last;	/* the level that had the last shared turn */
+	bool is_shared; /* whether the last turn was a shared one */
 };
 
 /* What a watcher has had of the schedule. All zero before each catch-up. */

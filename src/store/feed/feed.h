@@ -88,6 +88,10 @@ void ary_feed_set_path(struct ary_feed *feed, enum ary_feed_path path);
  * Threads: any. */
 bool ary_feed_has_all_after(struct ary_store *store, uint64_t after, struct ary_bytes prefix);
 
+/* How many seqs of the log FEED is known to scan until it has caught up. 0 while it may read
+ * through the index. */
+uint64_t ary_feed_seqs_to_scan(const struct ary_feed *feed);
+
 /* Takes back ITEM, which FEED has just returned, and frees its buffers. False, and nothing happens,
  * unless ITEM is a change without emitted parts. */
 bool ary_feed_put_back(struct ary_feed *feed, const struct ary_feed_item *item);

@@ -12,7 +12,7 @@ enum { FULL_CHANGES_MAX = 1000 };
 enum {
 	/* Finding a key in the index and reading its line alone costs as much as a scan of this
 	 * many more bytes. */
-	KEY_COST_BYTES = 1024,
+	KEY_COST_BYTES = 4096,
 	VISIT_COST_BYTES = 256, /* the index's share of that */
 	/* A resync sends values that the consumer has, perhaps over a slow link. So it must save a
 	 * scan of this many times their size, and of at least this many bytes. */
@@ -93,6 +93,14 @@ bool ary_feed_has_all_after(struct ary_store *store, uint64_t after, struct ary_
 	uint64_t last = ary_visibility_seq(store);
 	return after == 0 || (atomic_load(&store->purged_seq) <= after && last >= after &&
 			      !ary_placements_were_missed(store, prefix, after, after, last));
+}
+
+uint64_t ary_feed_seqs_to_scan(const struct ary_feed *feed)
+{
+	bool has_chosen = feed->pass == PASS_COALESCING || feed->pass == PASS_FULL;
+	if (!has_chosen || feed->may_resync || feed->plan.state != ARY_READ_PLAN_NONE)
+		return 0;
+	return ary_less_u64(feed->end_seq, feed->seq);
 }
 
 /* Begins a full pass: a reading of the log that emits every change, not only the latest of each

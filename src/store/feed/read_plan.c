@@ -156,6 +156,7 @@ bool ary_read_plan_take(struct ary_read_plan *plan, struct ary_log_span *out)
 	size_t keys = 0;
 	if (plan->count == 0)
 		return false;
+	plan->is_cold = false;
 	out->slot = next->location.slot;
 	out->offset = next->location.offset;
 	do {

@@ -44,7 +44,7 @@ enum ary_read_plan_state { ARY_READ_PLAN_NONE, ARY_READ_PLAN_BUILDING, ARY_READ_
 struct ary_read_plan {
 	enum ary_read_plan_state state;
 	uint64_t cost_bytes;
-	/* The caller sets this after a page cache miss. Spans then bridge wider gaps. */
+	/* The caller sets this after a page cache miss. The next span then bridges wider gaps. */
 	bool is_cold;
 	/* The other fields are private. */
 	struct ary_read_plan_query query;

@@ -58,7 +58,17 @@ TEST(a_short_resume_and_a_first_sync_overtake_a_storm)
 		arrive(i, FAR_SEQ, LONG_TURNS);
 	arrive(STORM, LAST_SEQ - 10, 1);
 	assert_in_range(turns_until_done(STORM), 1, 2);
-	arrive(STORM, 0, 1);
+	arrive(STORM, 0, LONG_TURNS / 2);
+	assert_in_range(turns_until_done(STORM), 1, LONG_TURNS);
+	arrive(STORM, LAST_SEQ - 50000, LONG_TURNS / 2);
+	assert_in_range(turns_until_done(STORM), 1, LONG_TURNS);
+}
+
+TEST(a_short_resume_overtakes_catch_ups_of_unknown_length)
+{
+	for (size_t i = 0; i < STORM; i++)
+		arrive(i, 0, LONG_TURNS);
+	arrive(STORM, LAST_SEQ - 10, 1);
 	assert_in_range(turns_until_done(STORM), 1, 2);
 }
 
@@ -68,14 +78,14 @@ TEST(first_syncs_that_prove_long_make_way)
 		arrive(i, 0, 1000);
 	(void)turns_until_done(0);
 	arrive(STORM, 0, 1);
-	assert_in_range(turns_until_done(STORM), 1, ARY_SCHEDULE_LEVELS);
+	assert_in_range(turns_until_done(STORM), 1, 2);
 }
 
 TEST(a_backup_goes_on_beside_short_catch_ups_and_an_endless_one)
 {
 	arrive(0, 0, 1000000);
 	arrive(1, 0, 1000);
-	for (unsigned i = 0; i < 2000 + ARY_SCHEDULE_SLICE_TURNS; i++) {
+	for (unsigned i = 0; i < 8000; i++) {
 		arrive(2, 0, 1);
 		(void)turns_until_done(2);
 	}

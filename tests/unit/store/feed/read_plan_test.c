@@ -45,14 +45,14 @@ static uint64_t fill(const char *prefix, unsigned count, size_t value_bytes)
 	return seq;
 }
 
-/* Scatters OWN_KEYS keys with each of the prefixes "m/" and "t/" over 5 MB of other keys. */
+/* Scatters OWN_KEYS keys with each of the prefixes "m/" and "t/" over 10 MB of other keys. */
 static void scatter(void)
 {
 	for (unsigned i = 0; i < OWN_KEYS; i++) {
 		fill("m/", 1, 10);
-		fill("a/", 30, 4000);
+		fill("a/", 60, 4000);
 		fill("t/", 1, 10);
-		fill("m0", 30, 4000);
+		fill("m0", 60, 4000);
 	}
 }
 
@@ -153,10 +153,42 @@ TEST(a_disk_reads_near_lines_together)
 {
 	for (unsigned i = 0; i < 200; i++) {
 		fill("m/", 1, 10);
-		fill("a/", 1, 4000);
+		fill("a/", 2, 4000);
 	}
 	fault_env_set_cold(test.faults, true);
 	assert_in_range(sync_keys("m/", NULL, 200).fetches, 1, 10);
+}
+
+TEST(a_cache_miss_widens_only_the_next_span)
+{
+	struct ary_feed_item item;
+
+	for (unsigned i = 0; i < 200; i++) {
+		fill("m/", 1, 10);
+		fill("a/", i == 2 ? 20 : 2, 4000);
+	}
+	struct ary_feed *feed = open_feed(0, "m/");
+	fault_env_set_cold(test.faults, true);
+	assert_int_equal(ary_feed_next_cached(feed, &item, NULL), ARY_WOULD_BLOCK);
+	assert_int_equal(ary_feed_fetch(feed, NULL), ARY_OK);
+	fault_env_set_cold(test.faults, false);
+	assert_in_range(finish(feed).read_bytes, 0, 64 * 1024);
+}
+
+TEST(only_a_feed_that_scans_expects_long_work)
+{
+	struct ary_feed_item item;
+
+	scatter();
+	for (int scans = 0; scans < 2; scans++) {
+		struct ary_feed *feed = open_feed(1, scans ? "a/" : "m/");
+
+		ary_feed_allow_resync(feed);
+		assert_int_equal(ary_feed_next(feed, &item, NULL), ARY_OK);
+		assert_int_equal(ary_feed_seqs_to_scan(feed),
+				 scans ? ary_visibility_seq(test.store) - item.seq : 0);
+		ary_feed_close(feed);
+	}
 }
 
 TEST(a_first_sync_stays_cheap_after_a_compaction_and_a_write)
