@@ -6,7 +6,7 @@
 // The last line is "N passed, N failed".
 import assert from 'node:assert/strict'
 import {jwtOf, startServer} from './browse/issuer.mjs'
-import {check, report, until} from './browse/servers.mjs'
+import {check, pause, report, until} from './browse/servers.mjs'
 import {importModule, storedBytes} from './module-lib.mjs'
 
 const server = await startServer()
@@ -15,15 +15,16 @@ const remove = key => server.ask('keys/' + key, {method: 'DELETE'})
 const writeForeign = () => server.put('foreign', 'x'.repeat(900000))
 
 // The network between the module and the server. `text` is what the last stream has brought.
-const network = {}
+const network = {cut: () => network.stream.error(new TypeError())}
 const realFetch = fetch
 globalThis.fetch = async (url, options = {}) => {
   if (options.headers?.Authorization === 'Bearer for-root') return realFetch(url, options)
   if (network.isDown) throw new TypeError('fetch failed')
+  await network.delay
   const reply = await realFetch(url, options)
   if (!url.includes('changes?follow')) return reply
   const tap = new TransformStream({
-    start: stream => Object.assign(network, {text: '', cut: () => stream.error(new TypeError())}),
+    start: stream => Object.assign(network, {text: '', stream}),
     async transform(bytes, stream) {
       network.text += Buffer.from(bytes)
       stream.enqueue((await network.alter?.(bytes)) ?? bytes)
@@ -32,9 +33,9 @@ globalThis.fetch = async (url, options = {}) => {
   return new Response(reply.body.pipeThrough(tap), reply)
 }
 
-async function openPage(user, names) {
-  for (const name of names) await server.put(`users/${user}/${name}`, 'old')
-  const store = await open({url: server.url, prefix: 'users/{sub}/', token: () => jwtOf(user)})
+async function openPage(user, names, area = 'users') {
+  for (const name of names) await server.put(`${area}/${user}/${name}`, 'old')
+  const store = await open({url: server.url, prefix: area + '/{sub}/', token: () => jwtOf(user)})
   await until('the page is live', () => store.isOnline)
   return store
 }
@@ -88,6 +89,18 @@ await check('a resync that breaks off leaves the cache whole', async () => {
   await beAway(store, prefix => remove(prefix + 'gone').then(writeForeign))
   assert(!network.alter && !sizes.has(0))
   await ends(store, {a: 'old'})
+})
+
+await check('a delete in a resync makes room for a write that a quota has refused', async () => {
+  const store = await openPage('full', ['a', 'gone'], 'small')
+  await store.set('small/full/new', 'queued')
+  await until('the write is refused', () => store.list().some(({refused}) => refused))
+  await pause(1100) // A page stays online if such an old stream ends, as when its JWT expires.
+  network.stream.terminate()
+  network.delay = remove('small/full/gone').then(writeForeign)
+  await until('the write is stored', async () => (await server.ask('keys/small/full/new')).ok)
+  assert.match(network.text, /"Reset"/)
+  await ends(store, {a: 'old', new: 'queued'})
 })
 
 await check('an event stream that allows no resync gets the delete', async () => {
