@@ -116,8 +116,6 @@ renewed_and_awaited() {
 	expect 1 lock --wait 3 renewed -- touch ran
 	check "nobody polls in a loop" [ "$(requests renewed)" -lt 40 ]
 	check "the log shows the requests" [ "$(requests renewed)" -gt 3 ]
-	check "renewals are patches" [ "$(count 'method=PATCH .*status=200' serve)" -gt 1 ]
-	check "and none reads first" [ "$(count 'method=PUT .*status=200' serve)" = 1 ]
 	end_process TERM $waiter 143
 	check "the lock outlasts its TTL" [ ! -e ran ]
 	curl -s -o /dev/null -X DELETE "$server_url/keys/renewed?lock"

@@ -4,8 +4,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "api/message/response.h"
-#include "app/client/connection.h"
 #include "base/check.h"
 #include "env/env.h"
 #include "log/lock_mark.h"
@@ -71,12 +69,6 @@ static enum ary_status request_lock(struct ary_lease *lease, const char *query,
 	return ary_transfer_run(&lease->transfer, &lease->server, &request, err);
 }
 
-static struct ary_bytes format_text(const struct ary_lease *lease, char text[TEXT_BYTES])
-{
-	snprintf(text, TEXT_BYTES, "{\"ID\":\"%s\"}", lease->id);
-	return ary_bytes_of(text);
-}
-
 /* Sends the lock's text with METHOD and QUERY. Sets *NUMBER_OUT to MEMBER of the reply. */
 static enum ary_status write_lock(struct ary_lease *lease, enum ary_method method,
 				  const char *query, const char *member, uint64_t *number_out,
@@ -86,7 +78,8 @@ static enum ary_status write_lock(struct ary_lease *lease, enum ary_method metho
 	struct ary_transfer_request request = {.method = method};
 	char text[TEXT_BYTES];
 
-	request.body = format_text(lease, text);
+	snprintf(text, sizeof(text), "{\"ID\":\"%s\"}", lease->id);
+	request.body = ary_bytes_of(text);
 	request.type = ary_bytes_of("application/json");
 	enum ary_status status = request_lock(lease, query, request, err);
 	const char *base = lease->server.url.base;
@@ -127,37 +120,8 @@ enum ary_status ary_lease_acquire(struct ary_lease *lease, struct ary_error *err
 	return put_lock(lease, false, err);
 }
 
-/* Renews the lock by compare-and-swap, which only the leader decides. `?lock&renew` reads first,
- * and so waits at a follower that lags. The reply to an empty patch shows the holder: a store that
- * was emptied may have given the revision to another one. */
-static enum ary_status touch_lock(struct ary_lease *lease, struct ary_error *err)
-{
-	char query[QUERY_BYTES], condition[ARY_CONDITION_FIELD_BYTES], text[TEXT_BYTES];
-	const struct ary_transfer_request request = {
-		.method = ARY_PATCH,
-		.fields = {ary_connection_condition(lease->seq, condition)},
-		.body = ary_bytes_of("{}"),
-		.type = ary_bytes_of(ARY_TYPE_MERGE_PATCH),
-	};
-
-	snprintf(query, sizeof(query), "?ttl=%" PRIu64 "&durability=always", lease->ttl_seconds);
-	enum ary_status status = request_lock(lease, query, request, err);
-	bool is_renewed = status == ARY_OK && ary_bytes_equal(ary_buf_view(&lease->transfer.body),
-							      format_text(lease, text));
-
-	lease->seq = is_renewed ? ary_transfer_etag(&lease->transfer) : 0;
-	return status;
-}
-
 enum ary_status ary_lease_renew(struct ary_lease *lease, struct ary_error *err)
 {
-	if (lease->seq != 0) {
-		enum ary_status status = touch_lock(lease, err);
-
-		/* After a refusal, only the holder's ID tells whether the lock is lost. */
-		if (lease->seq != 0 || (status != ARY_OK && lease->transfer.status == 0))
-			return status;
-	}
 	return put_lock(lease, true, err);
 }
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Client of a server's lock with a TTL, a lease (`?lock`). The lock's text is JSON with a random
- * ID, so each request may be repeated after a lost response.
+/* Client of a server's lock with a TTL, a lease (`?lock`). Each function sends one request. The
+ * lock's text is JSON with a random ID, so each request may be repeated after a lost response.
  *
  * Threads: one. */
 #ifndef ARY_APP_CLIENT_LEASE_H
@@ -25,7 +25,7 @@ struct ary_lease {
 	/* Set by the functions. The caller may change the timeout of `server`. */
 	struct ary_endpoint server;
 	struct ary_transfer transfer;
-	uint64_t seq; /* the revision of the last acquisition or renewal; 0: unknown */
+	uint64_t seq; /* the revision of the last acquisition or renewal */
 	/* Private. */
 	struct ary_buf path;
 	size_t key_path_bytes; /* the part of `path` before the query */
