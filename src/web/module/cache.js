@@ -38,7 +38,8 @@ class KeyCache extends Map {
     const old = changes.some(({cmd}) => cmd === 'Reset') ? [...this.values()] : []
     for (const change of changes) this.#apply(change)
     if (this.mark !== before) this.#reapplyResponses(before)
-    for (const entry of old) this.#keepUnchanged(entry)
+    // With other permissions, a line may have other fields.
+    if (this.mark.readable === before.readable) for (const entry of old) this.#keepUnchanged(entry)
     const dropped = old.filter(({key}) => !this.has(key))
     return [...changes, ...dropped.map(({key}) => ({cmd: 'Rm', key}))]
   }
