@@ -4436,7 +4436,7 @@ components:
       in: header
       description: |
         With `keys-only`, a list in `application/x-ndjson` has only the key and `seq`, so the server reads no values.
-        It is ignored with `include`, in a multi-get, and by a shard of version 0.4.0 or older.
+        It is ignored with `include`, in a multi-get, and by a shard of an older version.
       schema:
         type: string
       example: keys-only

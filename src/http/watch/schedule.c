@@ -12,7 +12,7 @@ void ary_schedule_init(struct ary_schedule *schedule)
 	for (size_t i = 0; i < ARY_SCHEDULE_LEVELS; i++)
 		TAILQ_INIT(&schedule->levels[i]);
 	schedule->last = 0;
-	schedule->is_shared = false;
+	schedule->is_rotating = false;
 }
 
 bool ary_schedule_is_empty(const struct ary_schedule *schedule)
@@ -55,15 +55,15 @@ void ary_schedule_add(struct ary_schedule *schedule, struct ary_watcher *watcher
 
 struct ary_watcher *ary_schedule_next(struct ary_schedule *schedule)
 {
-	schedule->is_shared = !schedule->is_shared;
-	unsigned level = schedule->is_shared ? schedule->last : ARY_SCHEDULE_LEVELS - 1;
+	schedule->is_rotating = !schedule->is_rotating;
+	unsigned level = schedule->is_rotating ? schedule->last : ARY_SCHEDULE_LEVELS - 1;
 	struct ary_watcher *watcher = NULL;
 
 	while (watcher == NULL) {
 		level = (level + 1) % ARY_SCHEDULE_LEVELS;
 		watcher = TAILQ_FIRST(&schedule->levels[level]);
 	}
-	if (schedule->is_shared)
+	if (schedule->is_rotating)
 		schedule->last = level;
 	watcher->share.turns++;
 	return watcher;

@@ -19,8 +19,8 @@ enum { ARY_SCHEDULE_LEVELS = 16, ARY_SCHEDULE_SLICE_TURNS = 128 };
 
 struct ary_schedule {
 	struct ary_watcher_list levels[ARY_SCHEDULE_LEVELS];
-	unsigned last;	/* the level that had the last shared turn */
-	bool is_shared; /* whether the last turn was a shared one */
+	unsigned last;	  /* the level that had the last shared turn */
+	bool is_rotating; /* whether the last turn was a shared one */
 };
 
 /* What a watcher has had of the schedule. All zero before each catch-up. */
