@@ -94,11 +94,16 @@ void ary_body_track(struct ary_body *body, struct ary_inbound_bodies *inbound)
 	body->inbound = inbound;
 }
 
-static void note_progress(const struct ary_body *body)
+/* IS_HELD: the body now waits for the server, not for its client. */
+static void note_progress(struct ary_body *body, bool is_held)
 {
-	if (body->inbound != NULL)
-		atomic_store_explicit(&body->inbound->last_ms, ary_monotonic_ms(ary_env_posix()),
-				      memory_order_relaxed);
+	if (body->inbound == NULL)
+		return;
+	atomic_store_explicit(&body->inbound->last_ms, ary_monotonic_ms(ary_env_posix()),
+			      memory_order_relaxed);
+	if (is_held != body->is_held)
+		body->inbound->held_count += is_held ? 1 : -1;
+	body->is_held = is_held;
 }
 
 static bool is_long(const struct ary_call *call)
@@ -140,6 +145,8 @@ void ary_body_release(struct ary_body *body)
 	ary_budget_give(ary_api_long_body_bytes(body->api), body->reserved_bytes);
 	body->reserved_bytes = 0;
 	body->drained_bytes = 0;
+	if (body->is_held)
+		note_progress(body, false);
 	if (body->inbound != NULL)
 		ary_wait_group_leave(&body->inbound->bodies);
 	body->inbound = NULL;
@@ -157,7 +164,7 @@ enum ary_step ary_body_stream(struct ary_body *body, struct ary_bytes *data)
 	size_t size = data->size;
 	enum ary_step step = ary_api_take(body->api, body->call, data);
 
-	note_progress(body);
+	note_progress(body, data->size > 0);
 	body->received_bytes += size - data->size;
 	return step;
 }
@@ -195,7 +202,6 @@ enum ary_status ary_body_buffer(struct ary_body *body, struct ary_bytes *data)
 	struct ary_bytes front = *data;
 	enum ary_status status;
 
-	note_progress(body);
 	/* `received_bytes` may exceed the limit already, because ary_body_stream has no limit. */
 	if (body->received_bytes > bytes_max || data->size > bytes_max - body->received_bytes)
 		return ARY_TOO_LARGE;
@@ -206,6 +212,7 @@ enum ary_status ary_body_buffer(struct ary_body *body, struct ary_bytes *data)
 		return status;
 	body->received_bytes += front.size;
 	*data = (struct ary_bytes){data->data + front.size, data->size - front.size};
+	note_progress(body, data->size > 0 || (is_long(call) && body->received_bytes == bytes_max));
 	return ARY_OK;
 }
 

@@ -24,6 +24,7 @@
 struct ary_inbound_bodies {
 	struct ary_wait_group bodies;
 	_Atomic uint64_t last_ms; /* when bytes of any of these bodies last arrived */
+	atomic_int held_count;	  /* of the bodies with `is_held` */
 };
 
 /* All zero: no body is being received. */
@@ -37,6 +38,7 @@ struct ary_body {
 	uint64_t reserved_bytes;
 	/* the event loop's counter of arriving bodies, which includes this one; or NULL */
 	struct ary_inbound_bodies *inbound;
+	bool is_held; /* a chunk is being stored, so the client's silence is no stall */
 };
 
 /* Begins the body of CALL, which may have been refused already. Borrows CALL until

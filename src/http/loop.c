@@ -358,6 +358,8 @@ void ary_loop_await_bodies(struct ary_loop *loop, uint64_t begin_ms, uint64_t en
 
 	do {
 		now_ms = ary_monotonic_ms(ary_env_posix());
+		if (inbound->held_count > 0)
+			begin_ms = now_ms;
 		until_ms = ary_max_u64(atomic_load(&inbound->last_ms), begin_ms) + STALL_MS;
 		until_ms = ary_min_u64(until_ms, end_ms);
 	} while (now_ms < until_ms && !ary_wait_group_wait(&inbound->bodies, until_ms - now_ms));

@@ -58,7 +58,8 @@ void ary_loop_await_quiesced(struct ary_loop *loop);
 
 /* For a shutdown: waits until the request bodies that are arriving at LOOP are complete, and their
  * requests have replies. Gives up at END_MS (monotonic clock). Also gives up after two seconds in
- * which no body has made progress; these count from BEGIN_MS at the earliest. */
+ * which no body has made progress or waited for the store; these count from BEGIN_MS at the
+ * earliest. */
 void ary_loop_await_bodies(struct ary_loop *loop, uint64_t begin_ms, uint64_t end_ms);
 
 /* Takes LOOP (NULL is fine): closes its connections and ends its thread. If LOOP has a thread and

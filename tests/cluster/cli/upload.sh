@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
 # Promise: a machine of a cluster that gets SIGTERM finishes the uploads that are arriving, whether
-# it leads or follows. The others have the values.
+# it leads or follows. The others have the values. A slow commit is no stalled client.
 # Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
@@ -16,7 +16,8 @@ export ARYAVARTH_SHUTDOWN_TIMEOUT_MS=60000
 # An election would abort the upload.
 start_steady
 
-# upload KEY N: node N gets SIGTERM between the two halves of a large value.
+# upload KEY N [SLOW]: node N gets SIGTERM between the two halves of a large value. Node SLOW then
+# pauses for longer than a client may stall.
 upload() {
 	: >"$work/upload"
 	command curl -s -v -o "$work/body" -w '%{http_code}' -T - -H "Content-Length: $size" \
@@ -28,7 +29,14 @@ upload() {
 	check "the upload of $1 begins" wait_for grep -q '100 Continue' "$work/upload"
 	signal TERM "$2"
 	check "node $2 stops" wait_for grep -q event=stopping "$work/log$2"
-	tail -c $((size / 2)) "$work/value" >&3
+	[ -z "${3-}" ] || signal STOP "$3"
+	tail -c $((size / 2)) "$work/value" >&3 &
+	sender=$!
+	if [ -n "${3-}" ]; then
+		sleep 2.5
+		signal CONT "$3"
+	fi
+	wait "$sender"
 	exec 3>&-
 	wait "$client"
 	check "$1 is stored" [ "$(cat "$work/status")" = 201 ]
@@ -36,7 +44,7 @@ upload() {
 	check "another node has $1" wait_for has_file "$other" "$1" value
 }
 
-upload from-follower "$follower"
+upload from-follower "$follower" "$leader"
 start_node "$follower"
 await_health
 upload from-leader "$leader"
