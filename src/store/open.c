@@ -208,6 +208,7 @@ static enum ary_status open_store(const struct ary_store_options *options, bool 
 	}
 	if (status == ARY_OK && options->replicator != NULL)
 		status = ary_raft_log_join(store, err);
+	store->recovery_ms = (ary_monotonic_ns(options->env) - start_ns) / 1000000;
 	if (status == ARY_OK) {
 		ary_key_memory_update(store);
 		ary_scrub_start(store);
@@ -228,7 +229,6 @@ static enum ary_status open_store(const struct ary_store_options *options, bool 
 		free_store(store);
 		return status;
 	}
-	store->recovery_ms = (ary_monotonic_ns(options->env) - start_ns) / 1000000;
 	*out = store;
 	return ARY_OK;
 }
