@@ -13,9 +13,10 @@ export default [
   {files: ['src/web/**/*.js'], languageOptions: {sourceType: 'script'}},
   // tsc finds undefined names. ESLint takes types for such, and their parameters for unused.
   {
-    files: ['examples/**/*.ts'],
+    files: ['clients/**/*.ts', 'examples/**/*.ts'],
     languageOptions: {parser: typescript},
     rules: {'no-undef': 'off', 'no-unused-vars': ['error', {args: 'none'}]}
   },
+  {files: ['clients/**'], rules: {'max-lines-per-function': ['error', 70]}},
   {files: ['tests/**', 'examples/node/**'], languageOptions: {globals: globals.node}}
 ]
