@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: MIT
+// The errors of the client, and which response becomes which. client.d.ts says what each means.
+
+/** @typedef {Partial<import('./client.js').AryavarthError>} Problem */
+
+export class AryavarthError extends Error {
+  /**
+   * @param {string} message
+   * @param {Problem} [from]
+   */
+  constructor(message, {status, problem, details, retryAfter} = {}) {
+    super(message)
+    this.name = new.target.name
+    this.status = status
+    this.problem = problem
+    this.details = details
+    this.retryAfter = retryAfter
+  }
+}
+
+export class DecodeError extends AryavarthError {}
+export class LivesElsewhere extends AryavarthError {}
+export class Locked extends AryavarthError {}
+export class LockLost extends AryavarthError {}
+export class NotAllowed extends AryavarthError {}
+export class OutcomeUnknown extends AryavarthError {}
+export class PreconditionFailed extends AryavarthError {}
+export class RateLimited extends AryavarthError {}
+export class StorageFull extends AryavarthError {}
+export class TooLarge extends AryavarthError {}
+export class Unavailable extends AryavarthError {}
+
+/** @type {Record<string, typeof AryavarthError>} by the problem's type, or else by status */
+const CLASSES = {
+  '/problems/lives-elsewhere': LivesElsewhere,
+  '/problems/lock-lost': LockLost,
+  '/problems/quota-exceeded': StorageFull,
+  401: NotAllowed,
+  403: NotAllowed,
+  412: PreconditionFailed,
+  413: TooLarge,
+  414: TooLarge,
+  423: Locked,
+  429: RateLimited,
+  502: Unavailable,
+  503: Unavailable,
+  504: Unavailable,
+  507: StorageFull
+}
+
+/**
+ * The problem in a response of Aryavarth. A gateway's page is left out: it may repeat the token.
+ * @param {import('./attempt.js').Reply} reply
+ * @returns {Problem}
+ */
+export function problemOf({headers, bytes}) {
+  if (!headers.get('content-type')?.startsWith('application/problem+json')) return {}
+  try {
+    const details = JSON.parse(new TextDecoder().decode(bytes))
+    const problem = /^(?:\/.*)?\/problems\/([\w-]+)$/.exec(details.type)?.[1]
+    return problem ? {problem, details} : {}
+  } catch {
+    return {}
+  }
+}
+
+/** @param {string} header Retry-After, as seconds or as a date. Returns seconds. */
+function retryAfterOf(header) {
+  const seconds = /^\d+$/.test(header) ? Number(header) : (Date.parse(header) - Date.now()) / 1000
+  return Number.isNaN(seconds) ? undefined : Math.max(0, seconds)
+}
+
+/**
+ * @param {string} url the server's address
+ * @param {import('./attempt.js').Reply} reply
+ */
+export function errorOf(url, reply) {
+  const {status} = reply
+  const {problem, details} = problemOf(reply)
+  const retryAfter = retryAfterOf(reply.headers.get('retry-after') ?? '')
+  const title = status === 423 ? 'another client holds the lock' : details?.title
+  const message = [url, `status ${status}`, title, details?.detail].filter(Boolean).join(': ')
+  const Class = CLASSES[`/problems/${problem}`] ?? CLASSES[status] ?? AryavarthError
+  return new Class(message, {status, problem, details, retryAfter})
+}
+
+/**
+ * Whether a watch or a lock should try again after ERROR.
+ * @param {unknown} error
+ * @returns {error is AryavarthError}
+ */
+export const isTransient = error =>
+  [Unavailable, OutcomeUnknown, RateLimited].some(Class => error instanceof Class)

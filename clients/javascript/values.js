@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: MIT
+// Encodes and decodes values: text as text, bytes as bytes, the rest as JSON.
+import {DecodeError} from './errors.js'
+import {SURROGATE} from './keys.js'
+
+/** @typedef {import('./client.js').Format} Format */
+
+export const BYTES_TYPE = 'application/octet-stream'
+const utf8 = new TextDecoder('utf-8', {fatal: true, ignoreBOM: true})
+
+/** @param {unknown} value Returns a name such as Map, also for a value of another realm. */
+const classOf = value => Object.prototype.toString.call(value).slice(8, -1)
+
+/** Node 18's JSON has no exact integers. So they pass through it as strings with a random tag. */
+const newTag = () => `number${Math.random().toString(36).slice(2)}:`
+
+/** @param {unknown} value As JSON.stringify, but with BigInt. Throws where content gets lost. */
+export function stringify(value) {
+  const tag = newTag()
+  const text = JSON.stringify(value, function (name, plain) {
+    const original = this[name]
+    if (typeof original === 'bigint') return tag + original
+    const isLost = typeof plain === 'number' ? !Number.isFinite(plain)
+      : typeof plain === 'object' && !['Object', 'Array', 'Null'].includes(classOf(plain))
+    if (isLost || ArrayBuffer.isView(original)) {
+      const what = typeof plain === 'number' ? plain : `the ${classOf(original)}`
+      throw new TypeError(`JSON cannot hold ${what}${name && ` in "${name}"`}; convert it first`)
+    }
+    // Without an exponent, a large float would be read as an integer.
+    const isLarge = Number.isInteger(plain) && !Number.isSafeInteger(plain)
+    return isLarge ? tag + plain.toExponential() : plain
+  })
+  if (text === undefined) throw new TypeError(`a value cannot be of the type ${typeof value}`)
+  return text.includes(tag) ? text.replace(new RegExp(`"${tag}([^"]+)"`, 'g'), '$1') : text
+}
+
+/** @param {string} text As JSON.parse, but an integer beyond 2^53 becomes a BigInt. */
+function parse(text) {
+  const rounded = JSON.parse(text)
+  if (!/(?:^|[\s,:[-])\d{16}/.test(text)) return rounded
+  const tag = newTag()
+  let isInString = false
+  const tagged = text.replace(/\\.|"|-?\d[\d.eE+-]*/g, token => {
+    if (token === '"') isInString = !isInString
+    const isLarge = !isInString && /^-?\d+$/.test(token) && !Number.isSafeInteger(Number(token))
+    return isLarge ? `"${tag}${token}"` : token
+  })
+  return JSON.parse(tagged, (_, value) =>
+    typeof value === 'string' && value.startsWith(tag) ? BigInt(value.slice(tag.length)) : value)
+}
+
+/**
+ * Bytes are copied, so that a later attempt sends the same value.
+ * @param {unknown} value
+ * @returns {{body: string | Uint8Array, type: string}}
+ */
+export function encode(value) {
+  if (typeof value === 'string') {
+    if (SURROGATE.test(value)) throw new TypeError('a text must not have an unpaired surrogate')
+    return {body: value, type: 'text/plain; charset=utf-8'}
+  }
+  const view =
+    classOf(value) === 'ArrayBuffer' ? new DataView(/** @type {ArrayBuffer} */ (value)) : value
+  if (!ArrayBuffer.isView(view)) return {body: stringify(value), type: 'application/json'}
+  const bytes = new Uint8Array(view.buffer, view.byteOffset, view.byteLength)
+  return {body: bytes.slice(), type: BYTES_TYPE}
+}
+
+/**
+ * @param {string} type a Content-Type
+ * @returns {Format}
+ */
+export function formatOf(type) {
+  if (/^(application\/|[^;]*\+)json\s*(;|$)/i.test(type)) return 'json'
+  return /^text\/(?!.*charset=(?!"?(utf-?8|us-ascii)))/i.test(type) ? 'text' : 'bytes'
+}
+
+/**
+ * A value that is not what its TYPE says stays bytes, so that it stops no list and no watch.
+ * @param {Uint8Array} bytes
+ * @param {string} type
+ * @param {Format} [as] overrides TYPE, and must fit
+ * @returns {any}
+ */
+export function decode(bytes, type, as) {
+  const format = as ?? formatOf(type)
+  if (format === 'bytes') return bytes
+  try {
+    const text = utf8.decode(bytes)
+    return format === 'text' ? text : parse(text.replace(/^\ufeff/, ''))
+  } catch {
+    if (!as) return bytes
+    const expected = as === 'json' ? 'JSON' : 'UTF-8 text'
+    throw new DecodeError(`the value is not ${expected}; its type is ${type}`)
+  }
+}
+
+/** @param {Uint8Array[]} chunks */
+export function concat(chunks) {
+  const bytes = new Uint8Array(chunks.reduce((size, chunk) => size + chunk.length, 0))
+  let offset = 0
+  for (const chunk of chunks) {
+    bytes.set(chunk, offset)
+    offset += chunk.length
+  }
+  return bytes
+}
+
+/** @param {string | Uint8Array} body Returns the member of a change that holds it. */
+export function valueField(body) {
+  if (typeof body === 'string') return {value: body}
+  let binary = ''
+  for (let i = 0; i < body.length; i += 4096)
+    binary += String.fromCharCode(...body.subarray(i, i + 4096))
+  return {value_b64: btoa(binary)}
+}
+
+/**
+ * @param {Record<string, any>} item of a list or of the change feed
+ * @returns {Uint8Array | undefined} undefined if the server has omitted the value
+ */
+export function bytesOf(item) {
+  if ('value' in item) return new TextEncoder().encode(item.value)
+  if (!('value_b64' in item)) return undefined
+  const binary = atob(item.value_b64)
+  return new Uint8Array(binary.length).map((_, i) => binary.charCodeAt(i))
+}
