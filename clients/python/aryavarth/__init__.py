@@ -1,0 +1,18 @@
+# SPDX-License-Identifier: MIT
+"""The client of the Aryavarth key-value store. docs/CLIENTS.md is its manual.
+
+    kv = aryavarth.Client()
+    kv.set("session/42", {"user": "ann"}, ttl=900)
+"""
+from ._clients import AsyncClient, AsyncLock, Client, Lock
+from ._errors import (AryavarthError, DecodeError, LivesElsewhere, Locked, LockLost, NotAllowed,
+                      OutcomeUnknown, PreconditionFailed, RateLimited, StorageFull, TooLarge,
+                      Unavailable)
+from ._types import Change, Check, Delete, Entry, Set, Version
+
+__all__ = [
+    "AryavarthError", "AsyncClient", "AsyncLock", "Change", "Check", "Client", "DecodeError",
+    "Delete", "Entry", "LivesElsewhere", "Lock", "LockLost", "Locked", "NotAllowed",
+    "OutcomeUnknown", "PreconditionFailed", "RateLimited", "Set", "StorageFull", "TooLarge",
+    "Unavailable", "Version",
+]

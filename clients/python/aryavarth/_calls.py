@@ -1,0 +1,244 @@
+# SPDX-License-Identifier: MIT
+"""The calls that Client and AsyncClient share."""
+import builtins
+import copy
+import inspect
+import random
+import re
+from collections.abc import AsyncGenerator, Callable, Iterable, Mapping
+from dataclasses import replace
+from datetime import datetime, timezone
+from typing import Any
+from urllib.parse import quote_from_bytes
+
+from ._cluster import Cluster
+from ._errors import PreconditionFailed, TooLarge
+from ._protocol import (EPOCH, EVENTS, MILLISECOND, MISSING, Reply, Request, at_parameter, bytes_of,
+                        change_json, condition, entry_of, integer, key_bytes, key_of, key_target,
+                        parse_time, prefix_bytes, put_request, target, transaction_request,
+                        ttl_parameter, value_headers)
+from ._runtime import now, sleep
+from ._streams import Source, upload, watch
+from ._types import Change, Check, Delete, Entry, Format, Meta, Set, Ttl, Version, When
+from ._values import BYTES, check_format, encode, format_of
+
+PAGE_KEYS = 1000
+BACKOFF_SECONDS_MIN, BACKOFF_SECONDS_MAX = 0.005, 0.25
+JITTER = random.SystemRandom()  # leaves the program's seeded generator alone
+
+
+class Calls:
+    def __init__(self, cluster: Cluster) -> None:
+        self._cluster = cluster
+
+    async def _send(self, request: Request, timeout: float | None) -> Reply:
+        return await self._cluster.send(request, self._cluster.deadline(timeout))
+
+    async def get(self, key: str, default: Any = None, *, as_: Format | None = None,
+                  at: When | None = None, timeout: float | None = None) -> Any:
+        """Returns the value, or `default` if the key is missing. The stored type decides between
+        str, JSON and bytes, unless `as_` does. `at` makes it a point-in-time read."""
+        entry = await self._read(key, as_, at, self._cluster.deadline(timeout))
+        return entry.value if entry else default
+
+    async def entry(self, key: str, *, as_: Format | None = None, at: When | None = None,
+                    timeout: float | None = None) -> Entry | None:
+        """Returns the value with its revision and metadata, or None if the key is missing."""
+        return await self._read(key, as_, at, self._cluster.deadline(timeout))
+
+    async def _read(self, key: str, as_: Format | None, at: When | None,
+                    deadline: float, stall: float = 0) -> Entry | None:
+        check_format(as_)
+        request = Request("GET", key_target(key, at=at_parameter(at)), expected=MISSING,
+                          stall=stall)
+        reply = await self._cluster.send(request, deadline)
+        return reply.entry(key, as_) if reply.ok else None
+
+    async def get_many(self, keys: Iterable[str], *, as_: Format | None = None,
+                       timeout: float | None = None) -> builtins.list[Entry | None]:
+        """Reads keys of one shard as a snapshot. Returns None in place of a missing key."""
+        check_format(as_)
+        if isinstance(keys, str):
+            raise TypeError("get_many takes a list of keys")
+        if not (keys := list(keys)):
+            return []
+        query = "".join("&key=" + quote_from_bytes(key_bytes(key)) for key in dict.fromkeys(keys))
+        reply = await self._send(Request("GET", "/keys?include=meta,value" + query), timeout)
+        found = {}
+        for item in reply.json("keys")["keys"]:
+            if (data := bytes_of(item, "value")) is None:
+                raise TooLarge(f"the value of {key_of(item)!r} is too large for get_many; use get")
+            found[key_of(item)] = entry_of(item, data, as_)
+        return [found.get(key) for key in keys]
+
+    async def set(self, key: str, value: Any, *, ttl: Ttl | None = None, meta: Meta | None = None,
+                  type: str | None = None, if_seq: int | None = None, if_absent: bool = False,
+                  idempotent: bool = False, timeout: float | None = None) -> int:
+        """Stores a str as text, bytes as they are, and the rest as JSON. Returns the revision.
+        `idempotent` allows sending the write again after a lost response."""
+        request = put_request(Set(key, value, ttl=ttl, meta=meta, type=type, if_seq=if_seq),
+                              if_absent)
+        request.idempotent = idempotent
+        return (await self._send(request, timeout)).seq()
+
+    async def set_stream(self, key: str, source: Source, *, ttl: Ttl | None = None,
+                         meta: Meta | None = None, type: str | None = None,
+                         if_seq: int | None = None, if_absent: bool = False,
+                         timeout: float | None = None) -> int:
+        """Stores a binary file or chunks of bytes. `timeout` limits the time without progress."""
+        path = key_target(key, ttl=ttl_parameter(ttl))
+        headers = value_headers(type or BYTES, meta) | condition(if_seq, if_absent)
+        reply = await upload(self._cluster, path, headers, source, self._cluster.timeout(timeout))
+        return reply.seq()
+
+    async def add(self, prefix: str, value: Any, *, ttl: Ttl | None = None,
+                  meta: Meta | None = None, type: str | None = None,
+                  timeout: float | None = None) -> str:
+        """Stores the value under a generated key, and returns the key. Such keys sort by time."""
+        body, default_type = encode(value)
+        path = target("/keys", prefix=prefix_bytes(prefix), ttl=ttl_parameter(ttl))
+        headers = value_headers(type or default_type, meta) | {"prefer": "return=representation"}
+        return key_of((await self._send(Request("POST", path, headers, body), timeout)).json("seq"))
+
+    async def delete(self, key: str, *, if_seq: int | None = None, idempotent: bool = False,
+                     timeout: float | None = None) -> bool:
+        """Returns whether the key existed."""
+        request = Request("DELETE", key_target(key), condition(if_seq), idempotent=idempotent,
+                          expected=MISSING)
+        return (await self._send(request, timeout)).existed()
+
+    async def delete_prefix(self, prefix: str, *, idempotent: bool = False,
+                            timeout: float | None = None) -> int:
+        """Deletes the keys with this prefix in all shards, not atomically. Returns their number."""
+        path = target("/keys", prefix=key_bytes(prefix), shards="all")
+        reply = await self._send(Request("DELETE", path, idempotent=idempotent), timeout)
+        return reply.number("deleted")
+
+    async def incr(self, key: str, by: int = 1, *, ttl: Ttl | None = None, min: int | None = None,
+                   max: int | None = None, timeout: float | None = None) -> int:
+        """Adds to a counter atomically, and returns the sum. `ttl` applies only to a new key."""
+        for bound in min, max:
+            integer("min or max", bound or 0)
+        path = key_target(key, incr=integer("by", by), ttl=ttl_parameter(ttl), min=min, max=max)
+        reply = await self._send(Request("POST", path), timeout)
+        if not re.fullmatch(rb"-?\d+\s*", reply.body):
+            raise reply.foreign()
+        return int(reply.body)
+
+    async def patch(self, key: str, members: Mapping[str, Any], *, ttl: Ttl | None = None,
+                    if_seq: int | None = None, timeout: float | None = None) -> Any:
+        """Applies a JSON merge patch, in which None removes a member. Returns the new value."""
+        if not isinstance(members, Mapping):
+            raise TypeError("a patch must be a dict")
+        headers = {"content-type": "application/merge-patch+json"} | condition(if_seq)
+        request = Request("PATCH", key_target(key, ttl=ttl_parameter(ttl)), headers,
+                          encode(dict(members))[0])
+        return (await self._send(request, timeout)).value(key, "json")
+
+    async def expire(self, key: str, ttl: Ttl, *, idempotent: bool = False,
+                     timeout: float | None = None) -> bool:
+        """Gives the key a new TTL. Returns False if the key is missing."""
+        if ttl is None:
+            raise TypeError('expire needs a ttl; "none" removes the TTL')
+        request = Request("PATCH", key_target(key, ttl=ttl_parameter(ttl)), idempotent=idempotent,
+                          expected=MISSING)
+        return (await self._send(request, timeout)).existed()
+
+    async def transaction(self, changes: Iterable[Set | Delete | Check], *,
+                          timeout: float | None = None) -> builtins.list[int | None]:
+        """Applies all changes or none. Returns their revisions: None where nothing was written."""
+        request = transaction_request([change_json(change) for change in changes])
+        return list((await self._send(request, timeout)).json("seqs")["seqs"])
+
+    async def update(self, key: str, fn: Callable[[Any], Any], *, default: Any = None,
+                     as_: Format | None = None, ttl: Ttl | None = None,
+                     timeout: float | None = None) -> Any:
+        """Stores and returns `fn(value)`, in a compare-and-swap loop. So `fn` may run several
+        times. It gets a copy of `default` for a missing key. Metadata and expiry stay."""
+        deadline = self._cluster.deadline(timeout)
+        backoff = BACKOFF_SECONDS_MIN
+        while True:
+            start = now()
+            old = await self._read(key, as_, None, deadline)
+            value = fn(old.value if old else copy.deepcopy(default))
+            if inspect.isawaitable(value):
+                value = await value
+            if value is None:
+                raise TypeError("the function of update must return the new value")
+            try:
+                await self._swap(old, Set(key, value, ttl=ttl, if_seq=0), deadline)
+                return value
+            except PreconditionFailed:
+                # A write that the deadline interrupts would have an unknown outcome.
+                if now() + backoff + 2 * (now() - start) >= deadline:
+                    raise
+            await sleep(self._cluster.runtime, JITTER.uniform(0, backoff))
+            backoff = min(2 * backoff, BACKOFF_SECONDS_MAX)
+
+    async def _swap(self, old: Entry | None, new: Set, deadline: float) -> None:
+        if old:
+            data, type = encode(new.value)
+            new = replace(new, value=data, meta=old.meta, if_seq=old.seq,
+                          type=old.type if format_of(old.type) == format_of(type) else type)
+        if old and old.expires and new.ttl is None:
+            # Only a transaction takes an exact expiry, but only a PUT takes a large value.
+            change = change_json(new) | {"expires": (old.expires - EPOCH) // MILLISECOND}
+            try:
+                (await self._cluster.send(transaction_request([change]), deadline)).json("seqs")
+                return
+            except TooLarge:
+                new = replace(new, ttl=max(old.expires - datetime.now(timezone.utc), MILLISECOND))
+        elif old and new.ttl is None:
+            new = replace(new, ttl="none")
+        (await self._cluster.send(put_request(new), deadline)).seq()
+
+    async def list(self, prefix: str = "", *, as_: Format | None = None, start: str | None = None,
+                   end: str | None = None, reverse: bool = False, limit: int | None = None,
+                   values: bool = True,
+                   timeout: float | None = None) -> AsyncGenerator[Entry, None]:
+        """Yields the entries in byte order, from `start` up to but without `end`. It is not a
+        snapshot. `timeout` limits the time without progress."""
+        check_format(as_)
+        stall = self._cluster.timeout(timeout)
+        left = 2 ** 63 if limit is None else integer("limit", limit, 0)
+        query = {"prefix": prefix_bytes(prefix), "start": prefix_bytes(start or ""),
+                 "end": None if end is None else key_bytes(end, may_be_empty=True),
+                 "reverse": "true" if reverse else None,
+                 "include": "meta,value" if values else "meta"}
+        cursor = None
+        while left > 0:
+            path = target("/keys", limit=min(left, PAGE_KEYS), next=cursor, **query)
+            page = (await self._send(Request("GET", path, stall=stall), stall)).json("keys")
+            for item in page["keys"]:
+                data = bytes_of(item, "value")
+                entry = (await self._read(key_of(item), as_, None, now() + stall, stall)
+                         if values and data is None else entry_of(item, data, as_))
+                if entry:
+                    left -= 1
+                    yield entry
+            if (cursor := page["next"]) is None:
+                return
+
+    async def count(self, prefix: str = "", *, timeout: float | None = None) -> int:
+        """Returns the number of keys with this prefix, in all shards."""
+        path = target("/keys", count="true", prefix=prefix_bytes(prefix), shards="all")
+        return (await self._send(Request("GET", path), timeout)).number("count")
+
+    async def history(self, key: str, *,
+                      timeout: float | None = None) -> AsyncGenerator[Version, None]:
+        """Yields the changes of the key, newest first."""
+        cursor = None
+        while True:
+            path = key_target(key, history="true", next=cursor)
+            page = (await self._send(Request("GET", path), timeout)).json("versions")
+            for item in page["versions"]:
+                yield Version(EVENTS[item["cmd"]], item["seq"], parse_time(item["modified"]))
+            if (cursor := page["next"]) is None:
+                return
+
+    def watch(self, prefix: str = "", *, as_: Format | None = None, existing: bool = True,
+              timeout: float | None = None) -> AsyncGenerator[Change, None]:
+        """Yields the existing keys, and then each change until the client is closed. It connects
+        when the iteration begins, and resumes by itself. `timeout` applies to connecting."""
+        check_format(as_)
+        return watch(self._cluster, prefix, as_, existing, timeout)

@@ -1,0 +1,63 @@
+# SPDX-License-Identifier: MIT
+"""The arguments and results of the calls."""
+from collections.abc import Mapping
+from dataclasses import KW_ONLY, dataclass, field
+from datetime import datetime, timedelta
+from typing import Any, Literal, Union
+
+Format = Literal["text", "json", "bytes"]
+Meta = Mapping[str, str]
+Ttl = Union[float, timedelta, str]  # seconds, or a text such as "15m" or "none"
+When = Union[int, datetime, str]  # a revision, a time, or a text such as "2h"
+
+
+@dataclass(frozen=True)
+class Entry:
+    """A value with its revision `seq`, its Content-Type, its expiry and its metadata."""
+    key: str
+    value: Any
+    seq: int
+    type: str | None = None
+    expires: datetime | None = None
+    meta: dict[str, str] = field(default_factory=dict)
+
+
+@dataclass(frozen=True, kw_only=True)
+class Change(Entry):
+    """An event of a watch. Only "set" has a value. At "reset", discard all keys that begin with
+    `key`: a "set" follows for each key that still exists."""
+    event: Literal["set", "delete", "expire", "reset"]
+
+
+@dataclass(frozen=True)
+class Version:
+    """A change in the history of a key. `get(key, at=seq)` reads the value of a "set"."""
+    event: Literal["set", "delete", "expire"]
+    seq: int
+    time: datetime
+
+
+@dataclass(frozen=True)
+class Set:
+    """Writes a key in a transaction."""
+    key: str
+    value: Any
+    _: KW_ONLY
+    ttl: Ttl | None = None
+    meta: Meta | None = None
+    type: str | None = None
+    if_seq: int | None = None
+
+
+@dataclass(frozen=True)
+class Delete:
+    """Deletes a key in a transaction."""
+    key: str
+    if_seq: int | None = None
+
+
+@dataclass(frozen=True)
+class Check:
+    """Fails a transaction unless the key has this revision. 0 means that the key is missing."""
+    key: str
+    if_seq: int
