@@ -40,6 +40,7 @@ function isUnsent(error) {
 
 export class Attempt {
   sentAt = now()
+  sentAtWallMs = Date.now()
   mayHaveArrived = true
   #progressAt = this.sentAt
   #controller = new AbortController()

@@ -7,7 +7,8 @@ import {Failover, backoff, sleep} from './failover.js'
 import {checkKey, checkPrefix, keyOf, pathOf, queryOf} from './keys.js'
 import {Lock} from './lock.js'
 import {
-  EVENTS, changeOf, checkOptions, entryOfItem, entryOfReply, headersOf, jsonOf, seqOf, ttlOf
+  EVENTS, changeOf, checkOptions, entryOfItem, entryOfReply, hasExisted, headersOf, jsonOf, seqOf,
+  ttlOf
 } from './messages.js'
 import {Upload} from './upload.js'
 import {BYTES_TYPE, bytesOf, decode, encode, formatOf, stringify} from './values.js'
@@ -132,7 +133,7 @@ class Client {
     checkOptions(options, ['ifSeq', 'idempotent', ...CALL])
     const headers = headersOf(options)
     const request = {method: 'DELETE', path: pathOf(key), headers, mayBeMissing: true}
-    return (await this.#failover.send(request, options)).status !== 404
+    return hasExisted(await this.#failover.send(request, options))
   }
 
   /** @type {Calls['deletePrefix']} */
@@ -164,7 +165,7 @@ class Client {
   async expire(key, ttl, options = {}) {
     checkOptions(options, ['idempotent', ...CALL])
     const request = {method: 'PATCH', path: pathOf(key, {ttl: ttlOf(ttl ?? 0)}), mayBeMissing: true}
-    return (await this.#failover.send(request, options)).status !== 404
+    return hasExisted(await this.#failover.send(request, options))
   }
 
   /** @type {Calls['transaction']} */
@@ -318,8 +319,13 @@ class Client {
     const kept = {ifSeq: old.seq, meta: old.meta, type: fits ? old.type : undefined}
     if (ttl !== undefined || !old.expires)
       return this.set(key, value, {...kept, ttl: ttl ?? 'none', ...options})
-    // Only a transaction takes an exact expiry.
+    // Only a transaction takes an exact expiry, but only a PUT takes a large value.
     const expires = old.expires.getTime()
-    return this.#commit([{...changeOf({set: key, value, ...kept}), expires}], options)
+    const change = {...changeOf({set: key, value, ...kept}), expires}
+    return this.#commit([change], options).catch(error => {
+      if (!(error instanceof TooLarge)) throw error
+      const left = Math.max(1, (expires - Date.now()) / 1000)
+      return this.set(key, value, {...kept, ttl: left, ...options})
+    })
   }
 }

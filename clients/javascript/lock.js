@@ -22,8 +22,8 @@ export class Lock {
   #id = newId()
   #ended = new AbortController()
   signal = this.#ended.signal
-  /** When the last confirmed acquisition or renewal was sent. The lease began no earlier. */
-  #renewedAt = -Infinity
+  /** The last confirmed acquisition or renewal. The lease began after it was sent. */
+  #confirmed = {sentAt: -Infinity, sentAtWallMs: 0}
   #mayBeOurs = false
   #failover
   #key
@@ -89,7 +89,9 @@ export class Lock {
   }
 
   #timeLeft() {
-    return this.#renewedAt + SAFE_SHARE * this.#ttl - now()
+    const {sentAt, sentAtWallMs} = this.#confirmed
+    // The monotonic clock stands still while the machine is suspended.
+    return SAFE_SHARE * this.#ttl - Math.max(now() - sentAt, (Date.now() - sentAtWallMs) / 1000)
   }
 
   /** @param {string} cause */
@@ -127,7 +129,7 @@ export class Lock {
       try {
         const reply = await this.#put(false, options)
         this.#mayBeOurs = true
-        this.#renewedAt = reply.attempt.sentAt
+        this.#confirmed = reply.attempt
         this.fencingToken = jsonOf(reply, 'seq').seq
         return
       } catch (error) {
@@ -157,13 +159,13 @@ export class Lock {
   async #keepRenewing() {
     const {signal} = this
     for (let failures = 0; ;) {
-      await sleep(this.#renewedAt + this.#interval - now(), signal)
+      await sleep(this.#confirmed.sentAt + this.#interval - now(), signal)
       if (!this.held) return
       try {
         // The timeout leaves time for another try, on another connection.
         const reply = await this.#put(true, {timeout: this.#ttl / 3, signal})
         jsonOf(reply, 'seq')
-        if (this.held) this.#renewedAt = reply.attempt.sentAt
+        if (this.held) this.#confirmed = reply.attempt
         failures = 0
       } catch (error) {
         if (error instanceof Locked || error instanceof LockLost) this.#lose(error.message)

@@ -86,6 +86,12 @@ export function changeOf(operation) {
 export const foreignResponse = () =>
   new AryavarthError("the response is not from Aryavarth; check the server's address")
 
+/** @param {Reply} reply to a write of a key that may be missing */
+export function hasExisted({status}) {
+  if (status !== 204 && status !== 404) throw foreignResponse()
+  return status === 204
+}
+
 /** @param {Reply} reply Returns the revision in the ETag. Compressing proxies add to that tag. */
 export function seqOf(reply) {
   const seq = /^(?:W\/)?"(\d+)(?:-[a-z]+)?"$/.exec(reply.headers.get('etag') ?? '')
@@ -130,9 +136,10 @@ export function entryOfReply(key, reply, as) {
 export async function entryOfItem(item, bytes, as) {
   const {seq, type = BYTES_TYPE, encoding, expires, meta = {}} = item
   // fetch does the same with the response to a GET. Damaged data stays as it is.
-  if (bytes && /^(gzip|deflate)$/i.test(encoding)) {
+  const format = encoding?.toLowerCase().replace('x-gzip', 'gzip')
+  if (bytes && ['gzip', 'deflate'].includes(format)) {
     const stored = new Blob([bytes.slice()]).stream()
-    const plain = new Response(stored.pipeThrough(new DecompressionStream(encoding.toLowerCase())))
+    const plain = new Response(stored.pipeThrough(new DecompressionStream(format)))
     bytes = await plain.arrayBuffer().then(buffer => new Uint8Array(buffer), () => bytes)
   }
   const value = bytes && decode(bytes, type, as)

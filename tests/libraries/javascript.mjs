@@ -1,0 +1,139 @@
+#!/usr/bin/env node
+// SPDX-License-Identifier: MIT
+// Promise: the parsers of the JavaScript client lose nothing, and its calls obey signals and
+// clocks. A supplied `fetch` stands in for the server. ARYAVARTH_SEED chooses the inputs.
+import assert from 'node:assert/strict'
+import {createHash, randomInt} from 'node:crypto'
+import {getEventListeners} from 'node:events'
+import {createReadStream} from 'node:fs'
+import {inspect} from 'node:util'
+import {parseAddresses} from '../../clients/javascript/addresses.js'
+import {LockLost, connect} from '../../clients/javascript/client.js'
+import {keyOf, pathOf} from '../../clients/javascript/keys.js'
+import {decode, encode} from '../../clients/javascript/values.js'
+import {check, report} from '../clients/browse/servers.mjs'
+
+const ROUNDS = 3000
+const seed = process.env.ARYAVARTH_SEED ?? randomInt(2 ** 31)
+console.log(`ARYAVARTH_SEED=${seed}`)
+let draws = 0
+const below = end => createHash('sha1').update(`${seed}/${draws++}`).digest().readUInt32BE() % end
+const pick = choices => choices[below(choices.length)]
+const some = (make, most = 8) => Array.from({length: 1 + below(most)}, make)
+const textOf = pieces => some(() => pick(pieces)).join('')
+const randomText = () => textOf([...'"\\ ,:[-\n\0\ufeffé😀', '$1', '12345678901234567890'])
+const clientOf = fetch => connect({servers: 'http://mock', token: '', fetch})
+
+function randomJson(depth) {
+  const leaves = [null, true, 0.1, 2 ** 53 - 1, 2 ** 53, -1e20, 1e300, 2n ** 53n, -(10n ** 30n)]
+  const kind = below(depth ? 4 : 2)
+  if (kind < 2) return kind ? pick(leaves) : randomText()
+  const items = some(() => randomJson(depth - 1), 3)
+  return kind === 2 ? items : Object.fromEntries(items.map(item => [randomText(), item]))
+}
+
+await check('any bytes become a key whose URL names these bytes', () => {
+  const pieces = [...'/.#?%+\\ a\0é€😀\ufeff', [0xff], [0x80], [0xc3], [0xe2, 0x82], [0xf0],
+    [0xed, 0xa0, 0x80], [0xc0, 0xaf]].map(piece => Buffer.from(piece))
+  for (let round = 0; round < ROUNDS; round++) {
+    const bytes = Buffer.concat(some(() => pick(pieces)))
+    const {pathname} = new URL('http://mock' + pathOf(keyOf({key_b64: bytes.toString('base64')})))
+    const [, isBase64, name] = /^\/keys(-b64)?\/(.*)$/.exec(pathname)
+    assert.deepEqual(Buffer.from(decodeURIComponent(name), isBase64 ? 'base64url' : 'utf8'), bytes)
+  }
+})
+
+await check('values with large integers and floats come back with their types', () => {
+  for (let round = 0; round < ROUNDS; round++) {
+    const value = randomJson(3)
+    const {body, type} = encode(value)
+    assert.deepEqual(decode(Buffer.from(body), type), value)
+  }
+})
+
+await check('random text is JSON only if JSON.parse agrees, and otherwise stays bytes', () => {
+  for (let round = 0; round < ROUNDS; round++) {
+    const text = textOf([...'[]{}",:\\-0.e', '12345678901234567890'])
+    const bytes = Buffer.from(text)
+    const agrees = decode(bytes, 'application/json') === bytes ? assert.throws : assert.doesNotThrow
+    agrees(() => JSON.parse(text))
+  }
+})
+
+await check('a password with any punctuation is in no address and no error', () => {
+  for (let round = 0; round < ROUNDS; round++) {
+    const noise = () => textOf([...'@/:,?#%[ 1\\'])
+    const servers = `${pick(['', 'http://'])}user:${noise()}secret${noise()}@host:1`
+    let shown
+    try {
+      shown = parseAddresses(servers).map(address => address.url)
+    } catch (error) {
+      assert.ok(error instanceof TypeError)
+      shown = error
+    }
+    assert.doesNotMatch(inspect(shown), /secret/, servers)
+  }
+})
+
+await check('a feed that is split and cut anywhere delivers each change once', async () => {
+  const values = Array.from({length: 60}, randomText)
+  const batches = values.map((value, i) =>
+    `${JSON.stringify({cmd: 'Set', key: 'k', value})}\n\n{"cmd":"Mark","seq":${i + 1}}\n`)
+  const kv = clientOf(async url => {
+    const after = Number(new URL(url).searchParams.get('after'))
+    const bytes = [...Buffer.from(batches.slice(after).join('')).subarray(0, 250 + below(500))]
+    const pull = stream =>
+      bytes.length ? stream.enqueue(new Uint8Array(bytes.splice(0, 1 + below(9)))) : stream.close()
+    const headers = {'content-type': 'application/x-ndjson'}
+    return new Response(new ReadableStream({pull}), {headers})
+  })
+  const seen = []
+  for await (const {value} of kv.watch('', {as: 'text'}))
+    if (seen.push(value) === values.length) break
+  assert.deepEqual(seen, values)
+})
+
+await check('a signal ends a hanging call with its reason, and keeps no listener', async () => {
+  const kv = clientOf(() => new Promise(() => {}))
+  const calls = [options => kv.get('k', options), options => kv.set('k', 1, options),
+    options => kv.watch('', options).next()]
+  for (const call of calls) {
+    const controller = new AbortController()
+    const result = call({signal: controller.signal})
+    controller.abort(new Error('enough'))
+    await assert.rejects(result, /enough/)
+    assert.deepEqual(getEventListeners(controller.signal, 'abort'), [])
+  }
+})
+
+await check('the stream of a missing file rejects setStream, and ends no process', async () => {
+  const kv = clientOf(async (url, {body}) => {
+    await new Promise(resolve => source.on('close', resolve))
+    await body.getReader().read()
+  })
+  const source = createReadStream(new URL('missing', import.meta.url))
+  await assert.rejects(kv.setStream('k', source), {code: 'ENOENT'})
+})
+
+await check('a lock is lost after the machine was suspended for its TTL', async () => {
+  const kv = clientOf(async () => new Response('{"seq":1,"deleted":1}'))
+  const {now} = Date
+  const held = []
+  const result = kv.lock('k', {ttl: 3600}, lock => {
+    held.push(lock.held)
+    Date.now = () => now() + 3600e3
+    held.push(lock.held)
+    Date.now = now
+  })
+  await assert.rejects(result, LockLost)
+  assert.deepEqual(held, [true, false])
+})
+
+await check("another server's page is neither a value nor a confirmation", async () => {
+  const kv = clientOf(async () => new Response('<h1>Sign in</h1>'))
+  const calls = [kv.get('k'), kv.set('k', 1), kv.delete('k'), kv.expire('k', 1), kv.count(),
+    kv.list().next(), kv.watch().next(), kv.transaction([]), kv.lock('k', assert.fail)]
+  await Promise.all(calls.map(call => assert.rejects(call, /not from Aryavarth/)))
+})
+
+report()
