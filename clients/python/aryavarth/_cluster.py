@@ -2,6 +2,7 @@
 """Client-side failover: chooses the address, keeps the deadline, and decides what is sent again."""
 import math
 import os
+import re
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
 from typing import NoReturn
@@ -185,10 +186,8 @@ class Cluster:
             connection.close()
             if not is_network_error(error):
                 raise
-            reason = str(error) or type(error).__name__
-        # A server that is not HTTP may echo the request, and httpx quotes it.
-        if authorization := connection.address.authorization:
-            reason = reason.replace(authorization, "***")
+            # httpx quotes a malformed response, which may echo the token.
+            reason = re.split(r":? (bytearray\(|b['\"])", str(error))[0] or type(error).__name__
         # Without a context, because httpx's errors may refer to the request, with its token.
         raise Unavailable(f"{connection.address.base}: {reason}")
 
