@@ -34,6 +34,7 @@ PACKAGE = str(TOP / "clients/python")
 sys.path.insert(0, PACKAGE)
 import aryavarth  # noqa: E402
 from aryavarth._addresses import parse_addresses  # noqa: E402
+from aryavarth._calls import Calls  # noqa: E402
 from aryavarth._protocol import Feed  # noqa: E402
 
 SEED = int(os.environ.get("SEED", "1"))
@@ -415,6 +416,19 @@ def test_a_value_that_json_would_change_is_refused(url):
     with client(url) as kv:
         for value in [{1: 2}], {None: 1}, {1}, [b""], float("nan"), "\udcff", cycle:
             raises((TypeError, ValueError), kv.set, "unchanged", value)
+
+
+def test_each_blocking_call_has_the_arguments_of_its_twin_and_passes_them_on(url):
+    for name in (name for name in vars(Calls) if not name.startswith("_")):
+        mine, twin = getattr(aryavarth.Client, name), getattr(Calls, name)
+        signature = inspect.signature(twin)
+        expect_equal((inspect.signature(mine).parameters, mine.__doc__),
+                     (signature.parameters, twin.__doc__))
+        given = {argument: argument for argument in signature.parameters}
+        with patch.object(Calls, name) as spy:
+            mine(**given | {"self": client(url)})
+        args, keywords = spy.call_args
+        expect_equal(signature.bind("self", *args, **keywords).arguments, given)
 
 
 def run(test, **arguments):

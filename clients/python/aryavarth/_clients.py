@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: MIT
 """The two clients: the shared calls, on asyncio or on threads."""
 import asyncio
-import functools
+import builtins
 import threading
-from collections.abc import AsyncIterator, Awaitable, Callable, Generator, Iterator
+from collections.abc import AsyncIterator, Callable, Generator, Iterable, Iterator, Mapping
 from contextlib import asynccontextmanager, closing, contextmanager
 from datetime import timedelta
-from typing import Any, Concatenate, ParamSpec
+from typing import Any
 
 from ._addresses import Ca, Servers
 from ._calls import Calls
@@ -14,10 +14,8 @@ from ._cluster import Cluster
 from ._connection import AsyncConnection, BlockingConnection
 from ._lease import Lease
 from ._runtime import T, Tasks, Threads, finish, iterate
-from ._streams import Download
-from ._types import Meta, Set, Ttl
-
-P = ParamSpec("P")
+from ._streams import Download, Source
+from ._types import Change, Check, Delete, Entry, Format, Meta, Set, Ttl, Version, When
 
 
 class Lock(Lease[threading.Event]):
@@ -38,22 +36,6 @@ class AsyncLock(Lease[asyncio.Event]):
         return await self._write(Set(self.key, value, ttl=ttl, meta=meta, type=type), timeout)
 
 
-def _blocking(call: Callable[Concatenate[Calls, P], Awaitable[T]]
-              ) -> Callable[Concatenate["Client", P], T]:
-    @functools.wraps(call)
-    def method(self: "Client", /, *args: P.args, **kwargs: P.kwargs) -> T:
-        return finish(call(self._calls, *args, **kwargs))
-    return method
-
-
-def _iterating(call: Callable[Concatenate[Calls, P], AsyncIterator[T]]
-               ) -> Callable[Concatenate["Client", P], Generator[T, None, None]]:
-    @functools.wraps(call)
-    def method(self: "Client", /, *args: P.args, **kwargs: P.kwargs) -> Generator[T, None, None]:
-        return iterate(call(self._calls, *args, **kwargs))
-    return method
-
-
 class Client:
     """A blocking client. Threads may share it, and it works after a fork.
 
@@ -66,23 +48,105 @@ class Client:
         self._cluster = Cluster(Threads(), BlockingConnection, servers, token, timeout, ca)
         self._calls = Calls(self._cluster)
 
-    get = _blocking(Calls.get)
-    entry = _blocking(Calls.entry)
-    get_many = _blocking(Calls.get_many)
-    set = _blocking(Calls.set)
-    set_stream = _blocking(Calls.set_stream)
-    add = _blocking(Calls.add)
-    delete = _blocking(Calls.delete)
-    delete_prefix = _blocking(Calls.delete_prefix)
-    incr = _blocking(Calls.incr)
-    patch = _blocking(Calls.patch)
-    expire = _blocking(Calls.expire)
-    transaction = _blocking(Calls.transaction)
-    update = _blocking(Calls.update)
-    count = _blocking(Calls.count)
-    list = _iterating(Calls.list)
-    history = _iterating(Calls.history)
-    watch = _iterating(Calls.watch)
+    # These repeat the signatures of Calls, because some editors cannot see through a wrapper.
+
+    def get(self, key: str, default: Any = None, *, as_: Format | None = None,
+            at: When | None = None, timeout: float | None = None) -> Any:
+        """Returns the value, or `default` if the key is missing. The stored type decides between
+        str, JSON and bytes, unless `as_` does. `at` makes it a point-in-time read."""
+        return finish(self._calls.get(key, default, as_=as_, at=at, timeout=timeout))
+
+    def entry(self, key: str, *, as_: Format | None = None, at: When | None = None,
+              timeout: float | None = None) -> Entry | None:
+        """Returns the value with its revision and metadata, or None if the key is missing."""
+        return finish(self._calls.entry(key, as_=as_, at=at, timeout=timeout))
+
+    def get_many(self, keys: Iterable[str], *, as_: Format | None = None,
+                 timeout: float | None = None) -> builtins.list[Entry | None]:
+        """Reads keys of one shard as a snapshot. Returns None in place of a missing key."""
+        return finish(self._calls.get_many(keys, as_=as_, timeout=timeout))
+
+    def set(self, key: str, value: Any, *, ttl: Ttl | None = None, meta: Meta | None = None,
+            type: str | None = None, if_seq: int | None = None, if_absent: bool = False,
+            idempotent: bool = False, timeout: float | None = None) -> int:
+        """Stores a str as text, bytes as they are, and the rest as JSON. Returns the revision.
+        `idempotent` allows sending the write again after a lost response."""
+        return finish(self._calls.set(key, value, ttl=ttl, meta=meta, type=type, if_seq=if_seq,
+                                      if_absent=if_absent, idempotent=idempotent, timeout=timeout))
+
+    def set_stream(self, key: str, source: Source, *, ttl: Ttl | None = None,
+                   meta: Meta | None = None, type: str | None = None, if_seq: int | None = None,
+                   if_absent: bool = False, timeout: float | None = None) -> int:
+        """Stores a binary file or chunks of bytes. `timeout` limits the time without progress."""
+        return finish(self._calls.set_stream(key, source, ttl=ttl, meta=meta, type=type,
+                                             if_seq=if_seq, if_absent=if_absent, timeout=timeout))
+
+    def add(self, prefix: str, value: Any, *, ttl: Ttl | None = None, meta: Meta | None = None,
+            type: str | None = None, timeout: float | None = None) -> str:
+        """Stores the value under a generated key, and returns the key. Such keys sort by time."""
+        return finish(self._calls.add(prefix, value, ttl=ttl, meta=meta, type=type,
+                                      timeout=timeout))
+
+    def delete(self, key: str, *, if_seq: int | None = None, idempotent: bool = False,
+               timeout: float | None = None) -> bool:
+        """Returns whether the key existed."""
+        return finish(self._calls.delete(key, if_seq=if_seq, idempotent=idempotent,
+                                         timeout=timeout))
+
+    def delete_prefix(self, prefix: str, *, idempotent: bool = False,
+                      timeout: float | None = None) -> int:
+        """Deletes the keys with this prefix in all shards, not atomically. Returns their number."""
+        return finish(self._calls.delete_prefix(prefix, idempotent=idempotent, timeout=timeout))
+
+    def incr(self, key: str, by: int = 1, *, ttl: Ttl | None = None, min: int | None = None,
+             max: int | None = None, timeout: float | None = None) -> int:
+        """Adds to a counter atomically, and returns the sum. `ttl` applies only to a new key."""
+        return finish(self._calls.incr(key, by, ttl=ttl, min=min, max=max, timeout=timeout))
+
+    def patch(self, key: str, members: Mapping[str, Any], *, ttl: Ttl | None = None,
+              if_seq: int | None = None, timeout: float | None = None) -> Any:
+        """Applies a JSON merge patch, in which None removes a member. Returns the new value."""
+        return finish(self._calls.patch(key, members, ttl=ttl, if_seq=if_seq, timeout=timeout))
+
+    def expire(self, key: str, ttl: Ttl, *, idempotent: bool = False,
+               timeout: float | None = None) -> bool:
+        """Gives the key a new TTL. Returns False if the key is missing."""
+        return finish(self._calls.expire(key, ttl, idempotent=idempotent, timeout=timeout))
+
+    def transaction(self, changes: Iterable[Set | Delete | Check], *,
+                    timeout: float | None = None) -> builtins.list[int | None]:
+        """Applies all changes or none. Returns their revisions: None where nothing was written."""
+        return finish(self._calls.transaction(changes, timeout=timeout))
+
+    def update(self, key: str, fn: Callable[[Any], Any], *, default: Any = None,
+               as_: Format | None = None, ttl: Ttl | None = None,
+               timeout: float | None = None) -> Any:
+        """Stores and returns `fn(value)`, in a compare-and-swap loop. So `fn` may run several
+        times. It gets a copy of `default` for a missing key. Metadata and expiry stay."""
+        return finish(self._calls.update(key, fn, default=default, as_=as_, ttl=ttl,
+                                         timeout=timeout))
+
+    def list(self, prefix: str = "", *, as_: Format | None = None, start: str | None = None,
+             end: str | None = None, reverse: bool = False, limit: int | None = None,
+             values: bool = True, timeout: float | None = None) -> Generator[Entry, None, None]:
+        """Yields the entries in byte order, from `start` up to but without `end`. It is not a
+        snapshot. `timeout` limits the time without progress."""
+        return iterate(self._calls.list(prefix, as_=as_, start=start, end=end, reverse=reverse,
+                                        limit=limit, values=values, timeout=timeout))
+
+    def count(self, prefix: str = "", *, timeout: float | None = None) -> int:
+        """Returns the number of keys with this prefix, in all shards."""
+        return finish(self._calls.count(prefix, timeout=timeout))
+
+    def history(self, key: str, *, timeout: float | None = None) -> Generator[Version, None, None]:
+        """Yields the changes of the key, newest first."""
+        return iterate(self._calls.history(key, timeout=timeout))
+
+    def watch(self, prefix: str = "", *, as_: Format | None = None, existing: bool = True,
+              timeout: float | None = None) -> Generator[Change, None, None]:
+        """Yields the existing keys, and then each change until the client is closed. It connects
+        when the iteration begins, and resumes by itself. `timeout` applies to connecting."""
+        return iterate(self._calls.watch(prefix, as_=as_, existing=existing, timeout=timeout))
 
     @contextmanager
     def get_stream(self, key: str, *,
