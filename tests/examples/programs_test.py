@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: MIT
 """Promise: the watch of examples/ misses no change, and its lock has one holder, which learns of
-a loss. Both outlast a server that is killed.
+a loss. Both outlast a server that is killed. The work queue loses no job of a killed worker.
 
-    watch_lock_test.py PROGRAM python|node
+    programs_test.py PROGRAM python|node
 """
 import http.server
 import json
@@ -17,23 +17,23 @@ import urllib.parse
 from pathlib import Path
 
 from failures import PATIENCE_SECONDS, expect_equal, wait_for
-from nodes import ADMIN, Site, token_line
+from nodes import ADMIN, Site, next_address, token_line
 
 PROGRAM, LANGUAGE = sys.argv[1:]
 EXAMPLES = Path(__file__).resolve().parents[2] / "examples" / LANGUAGE
 RUNNER, ENDING = {"python": (sys.executable, "py"), "node": ("node", "mjs")}[LANGUAGE]
-# Programs that import the lock, and write after its release. They exit with 7 if that is refused.
+# Programs that write after the release of their lock. They exit with 7 if that is refused.
 LATE_WRITE = {
-    "python": ["-B", "-c", """import os
-from lock import Lock
-with Lock(os.environ['ARYAVARTH_SERVER'], 'a b/job', 'for-app') as lock:
+    "python": ["-c", """import aryavarth
+with aryavarth.Client().lock('a b/job') as lock:
     pass
-raise SystemExit(7 + lock.write(b'late'))"""],
-    "node": ["--input-type=module", "-e", """import {Lock} from './lock.mjs'
-const lock = new Lock(process.env.ARYAVARTH_SERVER, 'a b/job', {token: 'for-app'})
-await lock.acquire()
-await lock.release()
-process.exit(7 + await lock.write('late'))"""],
+try:
+    lock.set('late')
+except aryavarth.LockLost:
+    raise SystemExit(7)"""],
+    "node": ["--input-type=module", "-e", """import {connect, LockLost} from 'aryavarth/client'
+const lock = await connect().lock('a b/job', async lock => lock)
+await lock.set('late').catch(error => process.exit(error instanceof LockLost ? 7 : 1))"""],
 }
 
 
@@ -73,6 +73,7 @@ class Case(unittest.TestCase):
         self.site.tokens = self.site.save("tokens", (
             token_line(ADMIN, "admin", "") + token_line("for-app", "write", "a%20b/")).encode())
         self.node = self.site.node("data", "--threads", "2").serve()
+        self.addCleanup(self.node.client.close)
 
     def ask(self, method, path, body=None):
         return self.node.ask(method, "/" + path, body)
@@ -88,7 +89,9 @@ class Case(unittest.TestCase):
         self.node.serve()
 
     def env(self, token="for-app", url=None):
-        return self.site.env | {"ARYAVARTH_SERVER": url or self.node.url, "ARYAVARTH_TOKEN": token}
+        # As in a cluster whose first node is down.
+        servers = url or f"{next_address()},{self.node.address}"
+        return self.site.env | {"ARYAVARTH_SERVER": servers, "ARYAVARTH_TOKEN": token}
 
     def start(self, *words, **options):
         example = Example(self.env(**options), *words)
@@ -147,7 +150,8 @@ class Watch(Case):
         first = (b'{"seq":4,"cmd":"Set","key":"k","value":"1"}\n\n'
                  b'{"seq":5,"cmd":"Mark","timeline":7}\n'
                  b'{"seq":6,"cmd":"Set","key":"k","value":"2"}\n{"seq":7,"cmd":"Ma')
-        answers = [(200, first), (503, b""), (401, b"revoked")]
+        revoked = b'{"type":"/problems/unauthorized","detail":"revoked"}'
+        answers = [(200, first), (503, b""), (401, revoked)]
         queries = []
 
         class Feed(http.server.BaseHTTPRequestHandler):
@@ -156,6 +160,8 @@ class Watch(Case):
                 queries.append((query.get("after"), query.get("timeline")))
                 status, body = answers.pop(0)
                 self.send_response_only(status)
+                subtype = "x-ndjson" if status == 200 else "problem+json"
+                self.send_header("Content-Type", f"application/{subtype}")
                 self.end_headers()
                 self.wfile.write(body)
 
@@ -164,13 +170,13 @@ class Watch(Case):
             self.addCleanup(feed.shutdown)
             watch = self.start("watch", "", url=f"http://127.0.0.1:{feed.server_port}")
             self.assertEqual(watch.changes(1), {"k": "1"})
-            self.assert_fails(watch, "401 revoked")
+            self.assert_fails(watch, "revoked")
             feed.shutdown()
         self.assertEqual(queries, [(None, None), ("5", "7"), ("5", "7")])
 
     def test_refuses_a_token_for_a_part_of_the_prefix(self):
         self.put("a b/x", b"1")
-        self.assert_fails(self.start("watch", "a"), "only a part")
+        self.assert_fails(self.start("watch", "a"), "may read only")
 
 
 class Lock(Case):
@@ -230,6 +236,59 @@ class Lock(Case):
 
     def test_refuses_a_wrong_token(self):
         self.assert_fails(self.lock(token="wrong"), "401")
+
+
+class Worker(Case):
+    def worker(self, **options):
+        return self.start("worker", "a b", "3600", **options)
+
+    def put_job(self, name, seconds):
+        self.put(f"a b/jobs/{name}", json.dumps({"name": name, "seconds": seconds}))
+
+    def assert_runs(self, worker, name):
+        self.assertEqual([worker.line(), worker.line()], [f"started {name}", f"done {name}"])
+
+    def await_keys(self, *keys):
+        wait_for(f"only {keys} are left",
+                 lambda: tuple(entry["key"] for entry in self.node.list("prefix=")) == keys)
+
+    def test_takes_over_the_job_of_a_killed_worker_when_its_lease_expires(self):
+        self.put_job("long", 3600)
+        first = self.worker()
+        self.assertEqual(first.line(), "started long")
+        first.kill()
+        self.assertEqual(first.line(), "the end")
+        self.put_job("short", 0)
+        second = self.worker()
+        self.assert_runs(second, "short")
+        self.await_keys("a b/jobs/long", "a b/leases/long.lock")
+
+        # In place of an hour's wait, the job and its lease get shorter.
+        self.put_job("long", 0)
+        self.assertIn("expires", self.node.list("prefix=a%20b/leases/&include=meta")[0])
+        lease = "keys/a%20b/leases/long"
+        self.ask("PUT", f"{lease}?lock&renew&ttl=1", self.get(f"{lease}.lock")).expect(200)
+        self.assert_runs(second, "long")
+        self.await_keys()
+
+    def test_stops_and_keeps_the_job_whose_lease_is_lost(self):
+        self.put_job("long", 3600)
+        worker = self.start("worker", "a b", "3")
+        self.assertEqual(worker.line(), "started long")
+        self.ask("DELETE", "keys/a%20b/leases/long?lock")
+        self.assertEqual(worker.line(), "started long")
+
+    def test_sets_a_failed_job_aside_and_outlasts_a_restart(self):
+        self.put("a b/jobs/bad", b"\xff")
+        worker = self.worker()
+        self.await_keys("a b/failed/bad")
+        self.assertEqual(self.get("keys/a%20b/failed/bad"), b"\xff")
+        self.restart()
+        self.put_job("good", 0)
+        self.assert_runs(worker, "good")
+
+    def test_refuses_a_wrong_token(self):
+        self.assert_fails(self.worker(token="wrong"), "401")
 
 
 if __name__ == "__main__":
