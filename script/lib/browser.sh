@@ -6,7 +6,6 @@
 # need_browser chromium|firefox: installs this browser of Debian and the locked packages from npm,
 # and tells tests/clients/browse/lib.mjs where those are.
 need_browser() {
-	local locked=$root/tests/clients/browse
 	unset http_proxy https_proxy all_proxy HTTP_PROXY HTTPS_PROXY ALL_PROXY
 	export NPM_DIR=$root/build/browse
 	case $1 in
@@ -14,13 +13,7 @@ need_browser() {
 	firefox) need_packages firefox-esr ;;
 	*) die "there is no browser $1; name chromium or firefox" ;;
 	esac
-	command -v npm >/dev/null || need_packages npm
-	if ! cmp -s "$locked/package-lock.json" "$NPM_DIR/installed"; then
-		mkdir -p "$NPM_DIR"
-		cp "$locked"/package*.json "$NPM_DIR"
-		(cd "$NPM_DIR" && npm ci --no-audit --no-fund --ignore-scripts)
-		cp "$locked/package-lock.json" "$NPM_DIR/installed"
-	fi
+	need_npm_packages "$root/tests/clients/browse" "$NPM_DIR"
 }
 
 # enter_own_network ARGUMENT...: restarts this script with its arguments in a new network namespace.

@@ -102,3 +102,17 @@ need_packages() {
 	say "installing ${missing[*]}"
 	in_turn "$root/script/bootstrap" install_packages "${missing[@]}"
 }
+
+# need_npm_packages SOURCE TARGET: installs the packages of SOURCE/package-lock.json in the folder
+# TARGET, unless they are there.
+need_npm_packages() {
+	command -v npm >/dev/null || need_packages npm || return
+	mkdir -p "$2" && in_turn "$2" install_npm_packages "$@"
+}
+
+install_npm_packages() {
+	cmp -s "$1/package-lock.json" "$2/installed" && return
+	cp "$1"/package*.json "$2" &&
+		(cd "$2" && npm ci --no-audit --no-fund --ignore-scripts) &&
+		cp "$1/package-lock.json" "$2/installed"
+}
