@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: MIT
 # Promise: the files and headings that the docs name are there, README.md leads to each page and has
 # the figures of docs/BENCHMARKS.md, INSTALL.md has the libraries of configure.ac, the manifests
-# have its version, a search finds the field's words, prose has at most 100 columns, "Details" come
-# last, and no user's page names a test.
+# and the clients have its version, a search finds the field's words, prose has at most 100 columns,
+# "Details" come last, and no user's page names a test.
 # Tier: plain
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
@@ -53,6 +53,9 @@ version=$("$aryavarth" --version | sed -n '1s/.* //p')
 check "CHANGELOG.md has no section for $version" grep -q "^## $version" "$top/CHANGELOG.md"
 image=$(sed -n 's/^ *image: //p' "$top"/docker/kubernetes*.yaml | uniq)
 check "docker/kubernetes*.yaml must name aryavarth:$version" [ "$image" = "aryavarth:$version" ]
+check "package.json must have $version" grep -qF "\"version\": \"$version\"" "$top/package.json"
+check "pyproject.toml must have $version" \
+	grep -qxF "version = \"$version\"" "$top/clients/python/pyproject.toml"
 
 # Each word is in README.md, and in the page that explains it.
 while read -r page word; do
