@@ -169,15 +169,16 @@ enum ary_step ary_body_stream(struct ary_body *body, struct ary_bytes *data)
 	return step;
 }
 
-unsigned ary_body_abort(struct ary_body *body, int fd)
+unsigned ary_body_abort(struct ary_body *body, int fd, bool is_refused)
 {
-	if (body->call->is_streamed)
+	if (!is_refused && body->call->is_streamed)
 		ary_api_abort_body(body->api, body->call);
-	else
+	else if (!is_refused)
 		ary_api_refuse_body(body->api, body->call, ARY_SHUTDOWN);
 	unsigned status = body->call->response.status;
 	/* A failed send does not matter: the client has gone. */
-	bool is_sent = ary_reply_send_early(fd, &body->call->response, false);
+	bool is_sent =
+		ary_reply_send_early(fd, &body->call->response, ary_reply_is_size_only(body->call));
 	(void)is_sent;
 	return status;
 }

@@ -72,8 +72,9 @@ ARY_MUST_CHECK enum ary_status ary_body_buffer(struct ary_body *body, struct ary
 enum ary_step ary_body_stream(struct ary_body *body, struct ary_bytes *data);
 
 /* Aborts an unfinished body, after a timeout or at shutdown: sends an error reply on socket FD. The
- * connection ends with this reply. Returns the HTTP status of the reply. */
-unsigned ary_body_abort(struct ary_body *body, int fd);
+ * connection ends with this reply. IS_REFUSED: the call has its error reply already. Returns the
+ * HTTP status of the reply. */
+unsigned ary_body_abort(struct ary_body *body, int fd, bool is_refused);
 
 /* Discards DATA, the next bytes of the body. False: the discard limit is exceeded.
  *

@@ -54,11 +54,10 @@ static struct exchange *create(struct ary_exchanges *shared, struct MHD_Connecti
 {
 	const union MHD_ConnectionInfo *info =
 		MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD);
-	struct exchange *exchange = info != NULL ? ary_try_alloc(sizeof(*exchange)) : NULL;
+	struct exchange *exchange = info != NULL ? ary_try_alloc_zeroed(sizeof(*exchange)) : NULL;
 
 	if (exchange == NULL)
 		return NULL;
-	memset(exchange, 0, sizeof(*exchange));
 	exchange->shared = shared;
 	exchange->connection = connection;
 	ary_deadline_init(&exchange->deadline, info->connect_fd);
@@ -359,7 +358,6 @@ static enum MHD_Result admit(struct exchange *exchange, enum ary_step step)
 {
 	struct ary_call *call = &exchange->request->call;
 	struct ary_api *api = exchange->shared->api;
-	enum ary_status status;
 
 	if (step == ARY_STEP_PARK)
 		return park(exchange, STATE_ADMIT);
@@ -370,7 +368,7 @@ static enum MHD_Result admit(struct exchange *exchange, enum ary_step step)
 		ary_waiters_note_work(&exchange->shared->waiters);
 	if (step != ARY_STEP_GO_ON)
 		return refuse(exchange);
-	status = ary_body_make_room(&exchange->request->body);
+	enum ary_status status = ary_body_make_room(&exchange->request->body);
 	if (status != ARY_OK) {
 		ary_api_refuse_body(api, call, status);
 		return refuse(exchange);
@@ -397,11 +395,10 @@ static enum MHD_Result handle_head(struct exchange *exchange, const char *method
 	struct ary_request_framing framing;
 	struct ary_request_error error;
 	struct ary_http_request *request = exchange->request;
-	struct ary_call *call;
 
 	if (exchange->shared->is_closing || request == NULL || !request->has_target)
 		return MHD_NO;
-	call = &request->call;
+	struct ary_call *call = &request->call;
 	ary_call_init(call);
 	call->http_context = exchange;
 	call->spares = &request->spares;
@@ -450,8 +447,6 @@ static enum MHD_Result reply_in_body(struct exchange *exchange)
  * bytes of the next chunk already, or it would not call back at once after the resume. */
 static enum MHD_Result store_chunk(struct exchange *exchange)
 {
-	if (exchange->shared->is_closing)
-		return MHD_NO;
 	if (ary_api_begin_chunk(exchange->shared->api, &exchange->request->call) == ARY_STEP_PARK)
 		return park(exchange, STATE_STORING);
 	return reply_in_body(exchange);
@@ -507,11 +502,14 @@ static enum MHD_Result drain(struct exchange *exchange, struct ary_bytes *data)
 	return has_replied ? MHD_NO : reply_in_body(exchange);
 }
 
-/* Consumes body bytes from DATA. libmicrohttpd passes the unconsumed rest again next time. */
+/* Consumes body bytes from DATA. libmicrohttpd passes the unconsumed rest again next time.
+ * A stop aborts the body here, because MHD can miss an EOF that comes with bytes. */
 static enum MHD_Result handle_body(struct exchange *exchange, struct ary_bytes *data)
 {
 	enum MHD_Result result = MHD_YES;
 
+	if (exchange->shared->is_closing && exchange->state != STATE_REPLIED)
+		return MHD_NO;
 	if (!ary_body_is_last(&exchange->request->body, *data))
 		ary_waiters_note_work(&exchange->shared->waiters);
 	if (exchange->request->call.is_streamed && exchange->state == STATE_BODY)
@@ -590,9 +588,11 @@ void ary_exchange_on_completed(void *context, struct MHD_Connection *connection,
 		exchange->request->call.client_fd = -1;
 		return;
 	}
-	if (exchange->state == STATE_BODY && exchange->deadline.keeps_output)
+	bool is_refused = exchange->state == STATE_DRAIN && !exchange->is_in_flight;
+	if ((exchange->state == STATE_BODY || is_refused) &&
+	    (exchange->deadline.keeps_output || exchange->shared->is_closing))
 		exchange->request->abort_status =
-			ary_body_abort(&exchange->request->body, exchange->deadline.fd);
+			ary_body_abort(&exchange->request->body, exchange->deadline.fd, is_refused);
 	exchange->deadline.keeps_output = false;
 	reset(exchange);
 	set_deadline(exchange, ARY_DEADLINE_IDLE);

@@ -191,6 +191,53 @@ TEST(upload_that_takes_too_long_is_refused)
 	rest_end(rest);
 }
 
+/* The server's last read may have bytes, and no EOF. */
+TEST(uploads_that_go_on_beyond_the_timeout_are_refused)
+{
+	enum { UPLOADS = 4 };
+	static char empty_lines[CHUNK_BYTES];
+	static const char *const options[] = {"--shutdown-timeout-ms", "100", NULL};
+	struct rest *rest = rest_start(options);
+	int fds[UPLOADS];
+
+	for (size_t i = 0; i < UPLOADS; i++)
+		fds[i] = begin_upload(rest, "POST /changes", "Content-Length: 100000000000");
+	memset(empty_lines, '\n', sizeof(empty_lines));
+	server_terminate(rest->server);
+	for (size_t i = 0; wire_send_on(fds[i], empty_lines, sizeof(empty_lines));)
+		i = (i + 1) % UPLOADS;
+	for (size_t i = 0; i < UPLOADS; i++)
+		expect_reply(fds[i], 503);
+	assert_int_equal(server_wait(rest->server), 0);
+	rest_end(rest);
+}
+
+/* The refusal waits for the end of the body, which does not come before the stop. */
+TEST(body_that_is_being_discarded_gets_its_refusal)
+{
+	static const char *const options[] = {"--threads", "1", NULL};
+	static const char *const requests[] = {
+		"PUT /keys/k?ttl=x HTTP/1.1\r\nHost: h\r\nContent-Length: 8\r\n\r\nv",
+		"PUT /keys/k?ttl=x HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: chunked\r\n\r\n",
+		"POST /changes HTTP/1.1\r\nHost: h\r\nContent-Length: 80\r\n\r\n{bad}\n{",
+	};
+	struct rest *rest = rest_start(options);
+	int fds[3];
+
+	for (size_t i = 0; i < 3; i++) {
+		fds[i] = wire_open(rest->server->port);
+		assert_true(wire_send(fds[i], requests[i], strlen(requests[i])));
+	}
+	/* The only loop reads these requests before it finishes that of a later connection. */
+	int later = begin_upload(rest, "PUT /keys/later", "Content-Length: 1");
+	assert_true(wire_send(later, "v", 1));
+	expect_reply(later, 201);
+	assert_int_equal(server_stop(rest->server), 0);
+	for (size_t i = 0; i < 3; i++)
+		expect_reply(fds[i], 400);
+	rest_end(rest);
+}
+
 /* Each loop has some. They are given up together, not one loop after the other. */
 TEST(uploads_that_stand_still_do_not_hold_it_up)
 {
