@@ -18,6 +18,9 @@ enum { CHUNK_BYTES = 256 * 1024 };
  * usually at the very end of the file. */
 enum { END_BYTES = 4096 };
 
+/* The reads that skip a line double until they reach this size. */
+enum { SKIP_BYTES = 64 * 1024 };
+
 /* Reads SIZE bytes at file OFFSET to position AT of READER's buffer. The bytes must be within the
  * file. */
 static enum ary_status read_into_window(struct ary_line_reader *reader, uint64_t offset, size_t at,
@@ -169,6 +172,15 @@ static enum ary_status fill(struct ary_line_reader *reader, struct ary_error *er
 	return status;
 }
 
+/* Moves `searched` past the next newline in the window. False: there is none. */
+static inline bool find_newline(struct ary_line_reader *reader)
+{
+	const uint8_t *newline =
+		memchr(reader->data + reader->searched, '\n', reader->size - reader->searched);
+	reader->searched = newline != NULL ? (size_t)(newline - reader->data) + 1 : reader->size;
+	return newline != NULL;
+}
+
 enum ary_status ary_line_reader_next(struct ary_line_reader *reader, struct ary_line *out,
 				     struct ary_error *err)
 {
@@ -176,15 +188,12 @@ enum ary_status ary_line_reader_next(struct ary_line_reader *reader, struct ary_
 	bool is_long = false;
 
 	for (;;) {
-		const uint8_t *newline = memchr(reader->data + reader->searched, '\n',
-						reader->size - reader->searched);
-		reader->searched = newline != NULL ? (size_t)(newline - reader->data) + 1
-						   : reader->size;
+		bool has_newline = find_newline(reader);
 		size_t size = reader->searched - reader->start;
 		is_long = is_long || size > ARY_RECORD_LINE_BYTES_MAX;
-		if (newline != NULL || reader->data_offset + reader->size == reader->file_bytes) {
+		if (has_newline || reader->data_offset + reader->size == reader->file_bytes) {
 			enum ary_line_kind rest = size > 0 ? ARY_LINE_CUT : ARY_LINE_NONE;
-			enum ary_line_kind kind = newline != NULL ? ARY_LINE_WHOLE : rest;
+			enum ary_line_kind kind = has_newline ? ARY_LINE_WHOLE : rest;
 			*out = (struct ary_line){
 				.kind = is_long ? ARY_LINE_LONG : kind,
 				.offset = offset,
@@ -196,6 +205,33 @@ enum ary_status ary_line_reader_next(struct ary_line_reader *reader, struct ary_
 		/* Discard the bytes of an overlong line. */
 		if (is_long)
 			reader->start = reader->searched;
+		enum ary_status status = fill(reader, err);
+		if (status != ARY_OK)
+			return status;
+	}
+}
+
+/* Doubles the buffer if there is memory, and drops its bytes, which realloc would copy. */
+static void replace_buffer(struct ary_line_reader *reader)
+{
+	uint8_t *data = ary_try_alloc(2 * reader->capacity);
+	if (data == NULL)
+		return;
+	free(reader->data);
+	reader->data = data;
+	reader->capacity *= 2;
+}
+
+enum ary_status ary_line_reader_skip(struct ary_line_reader *reader, bool *has_newline_out,
+				     struct ary_error *err)
+{
+	for (;;) {
+		*has_newline_out = find_newline(reader);
+		reader->start = reader->searched;
+		if (*has_newline_out || reader->data_offset + reader->size == reader->file_bytes)
+			return ARY_OK;
+		if (reader->size > 0 && reader->capacity < SKIP_BYTES)
+			replace_buffer(reader);
 		enum ary_status status = fill(reader, err);
 		if (status != ARY_OK)
 			return status;

@@ -68,6 +68,11 @@ ARY_MUST_CHECK enum ary_status ary_line_reader_open_cached(struct ary_line_reade
 ARY_MUST_CHECK enum ary_status ary_line_reader_next(struct ary_line_reader *reader,
 						    struct ary_line *out, struct ary_error *err);
 
+/* Moves past the next newline, or to the end, without buffering the line. Sets *HAS_NEWLINE_OUT.
+ * Fails like ary_line_reader_next. */
+ARY_MUST_CHECK enum ary_status ary_line_reader_skip(struct ary_line_reader *reader,
+						    bool *has_newline_out, struct ary_error *err);
+
 /* Seeks back to the line at OFFSET, which ary_line_reader_next has returned before. */
 void ary_line_reader_seek_back(struct ary_line_reader *reader, uint64_t offset);
 

@@ -23,7 +23,7 @@ static enum ary_status probe(const struct ary_line_file *file, uint64_t offset, 
 			     struct ary_error *err)
 {
 	struct ary_line_reader lines;
-	struct ary_line line;
+	struct ary_line line = {.kind = ARY_LINE_WHOLE};
 	struct ary_record record;
 	struct ary_error why;
 	/* The reader's buffer gets the size of this range, and grows for longer lines. */
@@ -35,8 +35,9 @@ static enum ary_status probe(const struct ary_line_file *file, uint64_t offset, 
 		return status;
 	/* Skip the first line, because OFFSET is most likely in the middle of it. */
 	lines.file_bytes = high;
-	status = ary_line_reader_next(&lines, &line, err);
-	if (status == ARY_OK && line.kind != ARY_LINE_CUT)
+	bool has_newline;
+	status = ary_line_reader_skip(&lines, &has_newline, err);
+	if (has_newline)
 		lines.file_bytes = file->end;
 	while (status == ARY_OK && line.kind != ARY_LINE_NONE && *seq_out == 0) {
 		status = ary_line_reader_next(&lines, &line, err);

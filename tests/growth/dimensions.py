@@ -132,8 +132,6 @@ def count_requests(node, token=ADMIN):
     with node.count("changes"):
         for _ in keys:
             expect_equal(len(get(f"/changes?prefix=mine/&after={revisions[-2]}").lines()), 2)
-    # The search's buffer grows for a long line, and the heap decides whether realloc copies it.
-    node.site.ignore_functions("__memcpy", "__memmove", job="changes")
     with node.count("history"):
         expect_equal(len(get(f"/keys/{keys[0]}?history").json()["versions"]), 1)
     with node.count("delete"):

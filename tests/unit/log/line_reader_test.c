@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a file ends behind its last line for who reads it, however many newlines follow; an
- * empty line between others is one. */
+ * empty line between others is one. A line that is skipped is not buffered. */
 /* Tier: asan */
 #include <string.h>
 
@@ -8,7 +8,7 @@
 #include "lib/test.h"
 #include "log/line_reader.h"
 
-enum { FILE_BYTES_MAX = 20000 };
+enum { FILE_BYTES_MAX = 300000 };
 
 struct fixture {
 	struct sim_env sim;
@@ -104,4 +104,29 @@ TEST(an_empty_line_between_others_is_one)
 	expect_lines(0, 0, 5, ARY_LINE_NONE);
 	/* So is any that is asked for. */
 	expect_lines(0, 17, 6, ARY_LINE_NONE);
+}
+
+TEST(a_long_line_is_skipped_without_buffering_it)
+{
+	enum { LONG_BYTES = FILE_BYTES_MAX - 100 };
+	static char text[FILE_BYTES_MAX];
+	struct ary_line_reader lines;
+	struct ary_line line;
+	bool has_newline;
+
+	memset(text, 'v', LONG_BYTES);
+	memcpy(text + LONG_BYTES, "\nnext\ncut", sizeof("\nnext\ncut"));
+	make_file(text, 0);
+	assert_int_equal(ary_line_reader_open(&lines, fixture.file, "0.log", 0, 4096, NULL),
+			 ARY_OK);
+	lines.file_bytes = strlen(text);
+	assert_int_equal(ary_line_reader_skip(&lines, &has_newline, NULL), ARY_OK);
+	assert_true(has_newline);
+	assert_true(lines.capacity < LONG_BYTES / 4);
+	assert_int_equal(ary_line_reader_next(&lines, &line, NULL), ARY_OK);
+	assert_int_equal(line.offset, LONG_BYTES + 1);
+	assert_true(ary_bytes_equal(line.bytes, ary_bytes_of("next\n")));
+	assert_int_equal(ary_line_reader_skip(&lines, &has_newline, NULL), ARY_OK);
+	assert_false(has_newline);
+	ary_line_reader_close(&lines);
 }
