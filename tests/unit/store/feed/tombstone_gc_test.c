@@ -18,6 +18,7 @@
 #include "lib/test.h"
 #include "store/core/state.h"
 #include "store/feed/feed.h"
+#include "store/feed/read_plan.h"
 
 EACH(store_test_setup, store_test_teardown);
 
@@ -94,20 +95,25 @@ TEST(full_compaction_drops_them_at_once)
 	assert_int_equal(test->store->purged_seq, removed);
 }
 
-TEST(purges_do_not_keep_a_feed_from_its_first_key)
+/* Writes COUNT values of 60 kB that no feed wants. */
+static void set_foreign(struct store_test *test, int count)
 {
-	struct store_test *test = *state;
-	struct ary_feed_item item = {.kind = ARY_FEED_PAUSE};
 	static char value[60000];
+	char key[32];
+
+	memset(value, 'v', sizeof(value) - 1);
+	for (int i = 0; i < count; i++) {
+		snprintf(key, sizeof(key), "foreign%d", i);
+		store_test_set(test, key, value);
+	}
+}
+
+/* FEED must pause, and then reach SEQ, although each pause has a purge. Closes FEED. */
+static void expect_first_key(struct store_test *test, struct ary_feed *feed, uint64_t seq)
+{
+	struct ary_feed_item item = {.kind = ARY_FEED_PAUSE};
 	int calls = 0;
 
-	store_test_open(test);
-	memset(value, 'v', sizeof(value) - 1);
-	for (char key[] = "A"; *key <= 'Z'; ++*key)
-		store_test_set(test, key, value);
-	uint64_t seq = store_test_set(test, "wanted", "1");
-	struct ary_feed *feed = ary_feed_open(test->store, 0, ary_bytes_of("wanted"), true);
-	ary_feed_set_path(feed, ARY_FEED_SCAN);
 	for (; item.kind == ARY_FEED_PAUSE && calls < 10; calls++) {
 		ary_feed_suspend(feed);
 		come_and_go(test, "a");
@@ -117,6 +123,32 @@ TEST(purges_do_not_keep_a_feed_from_its_first_key)
 	ary_feed_close(feed);
 	assert_true(calls > 1);
 	assert_int_equal(item.seq, seq);
+}
+
+TEST(purges_do_not_keep_a_feed_from_its_first_key)
+{
+	struct store_test *test = *state;
+
+	store_test_open(test);
+	set_foreign(test, 26);
+	uint64_t seq = store_test_set(test, "wanted", "1");
+	struct ary_feed *feed = ary_feed_open(test->store, 0, ary_bytes_of("wanted"), true);
+	ary_feed_set_path(feed, ARY_FEED_SCAN);
+	expect_first_key(test, feed, seq);
+}
+
+/* The read plan takes more than one call, so each purge discards it. The feed must fall back to
+ * the scan. A feed that began with the scan would not pause, because its keys come first. */
+TEST(purges_do_not_keep_a_feed_that_reads_the_index_from_its_first_key)
+{
+	struct store_test *test = *state;
+
+	test->options.durability = ARY_DURABILITY_NEVER;
+	store_test_open(test);
+	store_test_fill(test, 2 * ARY_READ_PLAN_STEP_KEYS);
+	set_foreign(test, 160);
+	expect_first_key(test, ary_feed_open(test->store, 0, ary_bytes_of("k"), true),
+			 store_test_seq(test, "k0"));
 }
 
 TEST(full_disk_drops_them_at_once)
