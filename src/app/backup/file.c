@@ -2,6 +2,7 @@
 #include "app/backup/file.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "app/options/console.h"
@@ -158,6 +159,29 @@ void ary_backup_file_load(struct ary_dir *dir, struct ary_backup_file *file)
 	(void)ary_file_close(handle, NULL);
 	if (file->store == 0)
 		file->store = file->last.store;
+}
+
+struct ary_backup_file ary_backup_file_gzip_of(const struct ary_backup_file *file)
+{
+	struct ary_backup_file gzip = *file;
+	size_t length = strlen(gzip.name);
+
+	snprintf(gzip.name + length, sizeof(gzip.name) - length, ARY_GZIP_SUFFIX);
+	gzip.is_compressed = true;
+	gzip.is_loaded = false;
+	gzip.size = 0;
+	gzip.last = (struct ary_backup_state){.end = 0};
+	return gzip;
+}
+
+bool ary_backup_file_has_gzip(struct ary_dir *dir, const struct ary_backup_file *file)
+{
+	const struct ary_backup_file gzip = ary_backup_file_gzip_of(file);
+	struct ary_file *handle = NULL;
+	enum ary_status status = ary_file_open(dir, gzip.name, ARY_OPEN_READ, &handle, NULL);
+
+	(void)ary_file_close(handle, NULL);
+	return status != ARY_NOT_FOUND;
 }
 
 const char *ary_backup_file_diagnose(struct ary_dir *dir, const struct ary_backup_file *file)

@@ -44,7 +44,7 @@ struct ary_backup_file {
 	uint64_t store;	    /* from the name, or else from `last`; 0: unknown */
 	bool is_extra;	    /* from the name: the full backup was not the daily one */
 	bool is_compressed; /* by its name or its first bytes; such a file is only read */
-	bool hides_gzip;    /* the folder also has NAME.gz, which is ignored */
+	bool is_paired;	    /* the folder had both NAME and NAME.gz when it was opened */
 	bool is_loaded;	    /* `size` and `last` are set */
 	uint64_t size;	    /* without the rest of an interrupted append */
 	struct ary_backup_state last; /* at the end of the file; none if the end is damaged */
@@ -77,6 +77,13 @@ ARY_MUST_CHECK enum ary_status ary_backup_file_flush(struct ary_file *file, uint
  * of a plain file, but all of a compressed one. A file that cannot be read has no `last`;
  * ary_backup_file_verify says why. */
 void ary_backup_file_load(struct ary_dir *dir, struct ary_backup_file *file);
+
+/* Whether DIR may have a NAME.gz of FILE now. gzip creates NAME.gz before it reads NAME, and
+ * removes NAME at its end. So what was written to FILE before a false is safe from gzip. */
+bool ary_backup_file_has_gzip(struct ary_dir *dir, const struct ary_backup_file *file);
+
+/* Returns the NAME.gz of FILE, which has the name of a backup. The result is not loaded. */
+struct ary_backup_file ary_backup_file_gzip_of(const struct ary_backup_file *file);
 
 /* Adds a position to the Mark that ends INCOMING, a download. START has the series, and the offset
  * that the download's first line will have in its backup. Sets OUT to the state at the new end of

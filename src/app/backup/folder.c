@@ -178,7 +178,7 @@ static enum ary_status sort(struct ary_backup_folder *folder, struct ary_error *
 /* ---- Torn tails ---- */
 
 /* Truncates FILE to its `size`, durably, and then removes the intent record INTENT_NAME, unless
- * that is compressed. */
+ * that is compressed, or gzip may have read the torn tail. */
 static enum ary_status end_append(struct ary_dir *dir, const struct ary_backup_file *file,
 				  const char *intent_name, struct ary_error *err)
 {
@@ -191,7 +191,8 @@ static enum ary_status end_append(struct ary_dir *dir, const struct ary_backup_f
 	if (status == ARY_OK)
 		status = ary_file_sync(handle, err);
 	(void)ary_file_close(handle, NULL);
-	if (status == ARY_OK && !has_gzip_suffix(intent_name))
+	if (status == ARY_OK && !has_gzip_suffix(intent_name) &&
+	    !ary_backup_file_has_gzip(dir, file))
 		status = ary_dir_unlink_if_there(dir, intent_name, err);
 	return status == ARY_OK ? ary_dir_sync_if_able(dir, err) : status;
 }
@@ -278,8 +279,8 @@ static bool add_file(void *context, const char *name)
 	return true;
 }
 
-/* Drops each NAME.gz beside a NAME. It may be incomplete, or lack later increments. */
-static void drop_hidden(struct ary_backup_folder *folder)
+/* Makes one entry of each NAME and its NAME.gz. The entry has the plain name. */
+static void merge_pairs(struct ary_backup_folder *folder)
 {
 	struct ary_backup_file *files = folder->files;
 	size_t last = 0;
@@ -291,9 +292,20 @@ static void drop_hidden(struct ary_backup_folder *folder)
 		last += !is_pair;
 		if (!is_pair || !files[i].is_compressed)
 			files[last] = files[i];
-		files[last].hides_gzip = is_pair;
+		files[last].is_paired = is_pair;
 	}
 	folder->count = last + 1;
+}
+
+/* Replaces FILE, which is loaded, by its NAME.gz if that has more, as after an interrupted gunzip.
+ * A shorter NAME.gz must not hide damage in FILE. */
+static void choose_of_pair(struct ary_dir *dir, struct ary_backup_file *file)
+{
+	struct ary_backup_file gzip = ary_backup_file_gzip_of(file);
+
+	ary_backup_file_load(dir, &gzip);
+	if (file->last.end > 0 ? is_newer(&gzip.last, &file->last) : gzip.size > file->size)
+		*file = gzip;
 }
 
 /* Loads the plain files, and the compressed ones down to the newest intact backup. A restore also
@@ -311,6 +323,8 @@ static void load_files(const struct listing *listing)
 		if (!file->is_compressed || needs_newest ||
 		    (file->number == 0 && !folder->is_for_writing))
 			ary_backup_file_load(folder->dir, file);
+		if (file->is_paired && (needs_newest || !folder->is_for_writing))
+			choose_of_pair(folder->dir, file);
 		needs_newest = needs_newest && (file->number == 0 || file->last.end == 0);
 	}
 }
@@ -344,8 +358,9 @@ static bool recover(void *context, const char *name)
 		return true;
 	ary_backup_file_load(folder->dir, file);
 	listing->status = skip_torn_tail(folder->dir, file, offset, listing->err);
-	/* A compressed file keeps its torn tail, and so its intent record. */
-	if (listing->status == ARY_OK && folder->is_for_writing && !file->is_compressed)
+	/* A compressed or paired file keeps its torn tail, and so its intent record. */
+	if (listing->status == ARY_OK && folder->is_for_writing && !file->is_compressed &&
+	    !file->is_paired)
 		listing->status = end_append(folder->dir, file, name, listing->err);
 	return listing->status == ARY_OK;
 }
@@ -405,7 +420,7 @@ enum ary_status ary_backup_folder_open(const struct ary_backup_folder_options *o
 	if (status == ARY_OK)
 		status = ary_dir_list(folder.dir, add_file, &listing, err);
 	if (status == ARY_OK && listing.status == ARY_OK && folder.count > 0) {
-		drop_hidden(&folder);
+		merge_pairs(&folder);
 		load_files(&listing);
 		qsort(folder.files, folder.count, sizeof(*folder.files), compare_names);
 		status = ary_dir_list(folder.dir, recover, &listing, err);
@@ -556,6 +571,9 @@ enum ary_status ary_backup_folder_append(struct ary_backup_folder *folder,
 	file->size += state.end;
 	file->last = state;
 	file->last.end = file->size;
+	/* gzip may have read a part of the increment, so the intent record stays. */
+	if (ary_backup_file_has_gzip(folder->dir, file))
+		return ary_fail(err, ARY_FORGOTTEN, "%s is being compressed", file->name);
 	/* The removal need not be durable: an intent record does no harm to a complete append. */
 	return ary_dir_unlink(folder->dir, intent_name, err);
 }

@@ -12,8 +12,9 @@
  *   .lock                           held exclusively by backup, and shared by restore
  *   1.jsonl to 7.jsonl, DATE-TIME.jsonl  backups by docs/backup.sh or curl, which are only read
  *   manifest.jsonl, shard-ID/       the backup of a store with shards (manifest.h)
- *   NAME.gz                         NAME, compressed by the user. It is only read, and only if NAME
- *                                   is missing. It keeps its number, so new backups follow it.
+ *   NAME.gz                         NAME, compressed by the user. It is only read. If NAME exists
+ *                                   too, the one with more changes counts, and neither grows. It
+ *                                   keeps its number, so new backups follow it.
  *
  * All other files are ignored.
  *
@@ -81,7 +82,8 @@ ARY_MUST_CHECK enum ary_status ary_backup_folder_add(struct ary_backup_folder *f
 						     struct ary_file *incoming, uint64_t store,
 						     bool is_extra, struct ary_error *err);
 
-/* Appends the increment in INCOMING, which ends with a Mark, to FILE, durably. Updates FILE. */
+/* Appends the increment in INCOMING, which ends with a Mark, to FILE, durably. Updates FILE.
+ * FORGOTTEN: gzip may drop the increment, so a full backup must follow. */
 ARY_MUST_CHECK enum ary_status ary_backup_folder_append(struct ary_backup_folder *folder,
 							struct ary_backup_file *file,
 							struct ary_file *incoming,

@@ -224,11 +224,6 @@ enum ary_exit ary_restore_point_choose(const struct ary_backup_folder *folder,
 			return ary_complain(ARY_EXIT_STORE,
 					    "nothing was restored; " ARY_BACKUP_SERIES_HINT
 					    ", or restore one file");
-		if (folder->files[i].hides_gzip)
-			ary_warn("%s/%s" ARY_GZIP_SUFFIX
-				 " is ignored, because the plain file exists too; if gunzip was "
-				 "interrupted, remove the plain file",
-				 folder->path, folder->files[i].name);
 		if (search_file(folder->dir, &folder->files[i], &search, &err) != ARY_OK)
 			return explain(folder, i, at, &err);
 		if (i == 0 && at != NULL && at->is_seq && !search.has_reached)

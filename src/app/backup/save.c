@@ -159,7 +159,8 @@ static enum ary_status add_increment(struct ary_backup_save *backup, struct ary_
 	if (status == ARY_OK && download.state.is_of_shard && download.has_map_line)
 		status = check_map(download.dir, file, ary_buf_view(&download.map), err);
 	if (status == ARY_OK && scrub(download.dir, file, download.state.time_ms, err) != ARY_OK)
-		status = give_up_file(err);
+		status = ary_backup_file_has_gzip(download.dir, file) ? ARY_FORGOTTEN
+								      : give_up_file(err);
 	if (status == ARY_OK)
 		status = ary_backup_folder_append(&backup->folder, file, download.file, err);
 	if (status == ARY_OK)
@@ -284,7 +285,7 @@ enum ary_status ary_backup_save_run(struct ary_backup_save *backup)
 	enum ary_status status = identify(backup);
 
 	if (status == ARY_OK && backup->folder.count > 0 && newest->number > 0 &&
-	    !newest->is_compressed) {
+	    !newest->is_compressed && !newest->is_paired) {
 		status = add_increment(backup, newest);
 		if (status == ARY_OK && !is_daily_due(backup))
 			return ARY_OK;

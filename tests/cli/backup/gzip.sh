@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: `restore` reads a compressed backup as it does a plain one, and prefers NAME to NAME.gz.
+# Promise: `restore` reads a compressed backup as it does a plain one, and the more complete one of
+# NAME and NAME.gz. A gzip that runs during a backup drops no change.
 # `backup` never changes or removes a compressed file, and its later backups come after it.
 # Tier: asan
 # shellcheck source=tests/lib/shell.sh
@@ -75,14 +76,57 @@ refuses 'nothing was restored' f
 refuses "restore --at $first_seq $name.gz" f
 restores one --at "$first_seq" "$name.gz"
 
-# ---- Both files exist, as after an interrupted gzip ----
+# ---- Both files exist: gzip was interrupted, or its file is older ----
 cp whole "$name"
-cksum f/*.gz >sums
-save -3 three f
-has_backups f 1
-restores three f
-has warnings "$name.gz is ignored"
-equals "the compressed files" "$(cksum f/*.gz)" "$(cat sums)"
+restores two f
+equals "the warnings" "$(cat warnings)" ''
+gzip <early >"$name.gz"
+restores two f
+head -c -1 whole >"$name"
+refuses 'nothing was restored' f
+
+# ---- Both files exist: gunzip was interrupted, perhaps just after a Mark ----
+cp intact "$name.gz"
+for bytes in 0 200000 "$(wc -c <early)"; do
+	head -c "$bytes" whole >"$name"
+	restores two f
+done
+# Released versions append to such a file.
+rm "$name.gz"
+save -3 3 f
+cp intact "$name.gz"
+restores 3 f
+rm "$name.gz"
+
+# ---- gzip has read the newest file before a backup, and removes it afterwards ----
+cp -r f before
+plain=$(newest before)
+gzip -k "$plain"
+save -3 three before
+rm "$plain"
+restores three before
+
+# ---- gzip runs in the middle of an append, and gets a torn tail ----
+link_preload stuck_write
+head -c 1100000 /dev/zero | tr '\0' v | "$aryavarth" set --dir busy large -
+expect 0 set --dir busy key old
+expect 0 backup --dir busy during
+plain=$(newest during)
+intent=$plain.append-$(wc -c <"$plain")
+expect 0 set --dir busy key new
+serve --dir busy
+touch stuck
+LD_PRELOAD="$work/stuck_write.so" STUCK_WRITE_FILE=stuck \
+	"$aryavarth" backup --server "$server_url" during &
+backup=$!
+wait_for test -e "$intent"
+printf '{"seq":' >>"$plain"
+gzip "$plain"
+rm stuck
+check "the backup succeeds" wait $backup
+stop_server TERM
+restores new during
+restores old "$plain.gz"
 
 # ---- The newest file is compressed, with the torn tail and the intent record of a killed run ----
 cp -r store rolled_back
@@ -115,7 +159,8 @@ if strace -o /dev/null true 2>/dev/null; then
 		LSAN_OPTIONS=detect_leaks=0 strace -o trace -e trace=openat \
 			"$aryavarth" $command f >out
 		has trace backup-000004
-		equals "the compressed backups that $command opens" "$(count 'backup-.*gz' trace)" 0
+		equals "the compressed backups that $command opens" \
+			"$(count 'backup-00000[23].*gz' trace)" 0
 	done
 fi
 
