@@ -91,6 +91,11 @@ for bytes in 0 200000 "$(wc -c <early)"; do
 	head -c "$bytes" whole >"$name"
 	restores two f
 done
+touch -d '2 days ago' "$name"
+sed -n 's|^    find /backup \(.*gzip\)|find f \1|p' "$top/docs/BACKUP.md" >recipe
+sh recipe </dev/null 2>said || :
+has said 'already exists'
+restores two f
 # Released versions append to such a file.
 rm "$name.gz"
 save -3 3 f
