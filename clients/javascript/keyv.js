@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: MIT
+// A storage adapter for Keyv. It has the interface of Keyv 5, which Keyv 6 accepts too. Keyv has no
+// conditional writes, so every write may be repeated after a lost response.
+import {folderOf, MAX_TTL, refuseOptions} from './adapter.js'
+import {connect, LivesElsewhere, TooLarge} from './client.js'
+
+/** @typedef {import('./client.js').Entry} Entry */
+
+// Requests in flight for a call with many keys.
+const CONCURRENCY = 16
+// The query of a multi-get. Servers and proxies take 8 KiB by default.
+const MAX_QUERY_BYTES = 7000
+
+/**
+ * @template T, R
+ * @param {T[]} items
+ * @param {(item: T) => Promise<R>} call
+ */
+async function mapInBatches(items, call) {
+  const results = []
+  for (let start = 0; start < items.length; start += CONCURRENCY) {
+    results.push(...await Promise.all(items.slice(start, start + CONCURRENCY).map(call)))
+  }
+  return results
+}
+
+/**
+ * The server rounds a TTL up to seconds, so the metadata has the expiry in milliseconds.
+ * @param {Entry | undefined} entry
+ */
+const liveValue = entry => Number(entry?.meta.expires) <= Date.now() ? undefined : entry?.value
+
+export class KeyvAryavarth {
+  /** @type {string | undefined} */
+  namespace
+  // Keyv 5 offers iterator() only for the dialects on its list, and makes no other use of the name.
+  opts = {dialect: 'etcd'}
+  #client
+  #prefix
+
+  /** @param {import('./keyv.js').KeyvAryavarthOptions} [options] */
+  constructor({client = connect(), prefix = 'keyv/', ...unknown} = {}) {
+    refuseOptions(unknown)
+    this.#client = client
+    this.#prefix = folderOf(prefix)
+  }
+
+  // The encoded namespace has no colon, so no scope begins with another.
+  get #scope() {
+    return `${this.#prefix}${encodeURIComponent(this.namespace ?? '')}:`
+  }
+
+  on() {
+    return this
+  }
+
+  /** @param {string} key */
+  async get(key) {
+    return liveValue(await this.#client.entry(this.#scope + key))
+  }
+
+  /** @param {string[]} keys @returns {Promise<unknown[]>} */
+  async getMany(keys) {
+    const scoped = keys.map(key => this.#scope + key)
+    const query = new URLSearchParams(scoped.map(key => ['key', key])).toString()
+    if (query.length > MAX_QUERY_BYTES && keys.length > 1) {
+      const half = keys.length >> 1
+      return [...await this.getMany(keys.slice(0, half)), ...await this.getMany(keys.slice(half))]
+    }
+    try {
+      return (await this.#client.getMany(scoped)).map(liveValue)
+    } catch (error) {
+      if (!(error instanceof TooLarge || error instanceof LivesElsewhere)) throw error
+      return mapInBatches(keys, key => this.get(key))
+    }
+  }
+
+  /** @param {string} key */
+  async has(key) {
+    return await this.get(key) !== undefined
+  }
+
+  /** @param {string[]} keys */
+  async hasMany(keys) {
+    return (await this.getMany(keys)).map(value => value !== undefined)
+  }
+
+  /** @param {string} key @param {unknown} value @param {number} [ms] */
+  async set(key, value, ms) {
+    if (ms && ms < 0) {
+      await this.delete(key)
+      return true
+    }
+    const expiry = ms && ms / 1000 <= MAX_TTL
+      ? {ttl: ms / 1000, meta: {expires: `${Date.now() + ms}`}}
+      : {ttl: 'none'}
+    await this.#client.set(this.#scope + key, value, {...expiry, idempotent: true})
+    return true
+  }
+
+  /** @param {{key: string, value: unknown, ttl?: number}[]} entries */
+  async setMany(entries) {
+    return mapInBatches(entries, ({key, value, ttl}) => this.set(key, value, ttl))
+  }
+
+  /** @param {string} key */
+  async delete(key) {
+    return this.#client.delete(this.#scope + key, {idempotent: true})
+  }
+
+  /**
+   * Keyv 5 hands the result on as a truth value. Keyv 6 takes one for all keys, or one for each.
+   * @param {string[]} keys
+   */
+  async deleteMany(keys) {
+    const existed = await mapInBatches(keys, key => this.delete(key))
+    return existed.every(Boolean) || (existed.some(Boolean) && existed)
+  }
+
+  async clear() {
+    await this.#client.deletePrefix(this.#scope, {idempotent: true})
+  }
+
+  async *iterator() {
+    const scope = this.#scope
+    for await (const entry of this.#client.list(scope)) {
+      const value = liveValue(entry)
+      if (value !== undefined) yield [entry.key.slice(scope.length), value]
+    }
+  }
+}
