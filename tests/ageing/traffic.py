@@ -167,10 +167,11 @@ class Credentials:
 
 
 def make_certificate(*options):
-    """Returns a new key and its certificate, in PEM."""
+    """Returns a new key and its certificate, in PEM. Python 3.13 requires the key usage."""
     return subprocess.run(
         ["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-days", "90000", "-subj",
-         "/CN=" + next(serials), "-keyout", "-", *options], check=True, capture_output=True).stdout
+         "/CN=" + next(serials), "-addext", "keyUsage=digitalSignature,keyCertSign", "-keyout", "-",
+         *options], check=True, capture_output=True).stdout
 
 
 class Certificate:
