@@ -637,8 +637,7 @@ paths:
                 value: hello
           '*/*':
             schema:
-              type: string
-              format: binary
+              $ref: '#/components/schemas/AnyBody'
             examples:
               text:
                 summary: A line of text
@@ -961,8 +960,7 @@ paths:
                 value: hello
           '*/*':
             schema:
-              type: string
-              format: binary
+              $ref: '#/components/schemas/AnyBody'
             examples:
               text:
                 summary: A line of text
@@ -1184,8 +1182,7 @@ paths:
                 value: me
           '*/*':
             schema:
-              type: string
-              format: binary
+              $ref: '#/components/schemas/AnyBody'
             examples:
               text:
                 summary: The text with which the lock was acquired
@@ -1420,8 +1417,7 @@ paths:
                 value: hello
           '*/*':
             schema:
-              type: string
-              format: binary
+              $ref: '#/components/schemas/AnyBody'
             examples:
               text:
                 summary: A line of text
@@ -1608,8 +1604,7 @@ paths:
                 value: me
           '*/*':
             schema:
-              type: string
-              format: binary
+              $ref: '#/components/schemas/AnyBody'
             examples:
               text:
                 summary: The text with which the lock was acquired
@@ -3901,7 +3896,7 @@ components:
         A time before a backup was restored into the store gets 410. So does a time that a wrong clock has made
         ambiguous. A revision inside a gap that the store has skipped gets 400.
       schema:
-        type: string
+        type: [string, integer]
       examples:
         ago:
           value: 2h
@@ -3917,7 +3912,7 @@ components:
       description: |
         Return an undo plan: the changes that restore the state at this time or revision. The formats are those of `at`.
       schema:
-        type: string
+        type: [string, integer]
       example: 2h
       x-depends-on: the time, and how far the history reaches
     UndoLimit:
@@ -4275,8 +4270,11 @@ components:
       allowEmptyValue: true
       description: Acquire or release the lock of the key, instead of writing the key.
       schema:
-        type: string
-        enum: ['', '1', 'true', '0', 'false']
+        anyOf:
+          - type: boolean
+          - type: string
+            enum: ['', '1', 'true', '0', 'false']
+      example: 'true'
       x-depends-on: who holds the lock
     Renew:
       name: renew
@@ -4287,8 +4285,11 @@ components:
         With `lock` and a TTL: renew the holder's lock, so that it expires that long from now. Its text and metadata
         stay.
       schema:
-        type: string
-        enum: ['', '1', 'true', '0', 'false']
+        anyOf:
+          - type: boolean
+          - type: string
+            enum: ['', '1', 'true', '0', 'false']
+      example: 'true'
       x-depends-on: whether `lock` and a TTL are there
     LockId:
       name: ID
@@ -4310,8 +4311,11 @@ components:
         A write with `ID` also gets 409 `lock-lost` if nobody holds the lock. Other requests accept and ignore this
         parameter, because Terraform uses one URL for all methods.
       schema:
-        type: string
-        enum: ['', '1', 'true', '0', 'false']
+        anyOf:
+          - type: boolean
+          - type: string
+            enum: ['', '1', 'true', '0', 'false']
+      example: 'true'
     AryavarthDurability:
       name: Aryavarth-Durability
       in: header
@@ -4557,7 +4561,13 @@ components:
     ETag:
       description: The revision of the write, in quotes. It is a strong ETag and is never reused.
       required: true
-      x-absent-with: history
+      schema:
+        type: string
+        pattern: '^"[1-9][0-9]*"$'
+      example: '"17"'
+    ValueETag:
+      description: The revision of the value, in quotes. It is a strong ETag and is never reused. Absent with `history`.
+      x-required-without: history
       schema:
         type: string
         pattern: '^"[1-9][0-9]*"$'
@@ -4660,7 +4670,14 @@ components:
         `sandbox` for values, so that a stored page cannot act on this origin. Video and audio also have
         `allow-same-origin`, without which browsers do not play them.
       required: true
-      x-absent-with: history
+      schema:
+        type: string
+      example: sandbox
+    ValueSecurityPolicy:
+      description: |
+        `sandbox`, so that a stored page cannot act on this origin. Video and audio also have `allow-same-origin`.
+        Absent with `history`.
+      x-required-without: history
       schema:
         type: string
       example: sandbox
@@ -4788,15 +4805,16 @@ components:
   responses:
     Value:
       description: |
-        The value. With `history`: an object with `key`, `since`, `versions` and `next`. Each change in `versions` has
-        `seq` (its revision), `cmd` (`Set`, `Rm` or `Expire`) and `modified`. It has `by` if a token made it. A `Set`
-        also has `size`, `type` and other metadata. The history is complete after `since`; null means that it is
-        complete from the beginning.
+        The value, as bytes of any type. With `history`, the bytes are JSON of the schema `KeyHistory`: the changes of
+        the key are in `versions`, and `next` leads to the next page.
+      x-schema-with:
+        history:
+          $ref: '#/components/schemas/KeyHistory'
       headers:
         Content-Location:
           $ref: '#/components/headers/ContentLocation'
         ETag:
-          $ref: '#/components/headers/ETag'
+          $ref: '#/components/headers/ValueETag'
         Last-Modified:
           $ref: '#/components/headers/LastModified'
         Cache-Control:
@@ -4806,7 +4824,7 @@ components:
         X-Content-Type-Options:
           $ref: '#/components/headers/ContentTypeOptions'
         Content-Security-Policy:
-          $ref: '#/components/headers/ContentSecurityPolicy'
+          $ref: '#/components/headers/ValueSecurityPolicy'
         Content-Encoding:
           $ref: '#/components/headers/ContentEncoding'
         Aryavarth-Expires:
@@ -5099,8 +5117,9 @@ components:
         Timing-Allow-Origin:
           $ref: '#/components/headers/TimingAllowOrigin'
     Created:
-      x-optional-content: true
-      description: 'The key is new. With `Prefer: return=representation` the body describes the value.'
+      description: |
+        The key is new, and `Location` names it. The body is empty and has no Content-Type. Only with
+        `Prefer: return=representation` is it JSON that describes the value.
       headers:
         ETag:
           $ref: '#/components/headers/ETag'
@@ -5140,6 +5159,12 @@ components:
                 size: 5
                 type: text/plain
                 modified: '2025-11-22T07:20:00.123Z'
+        '*/*':
+          schema:
+            $ref: '#/components/schemas/EmptyBody'
+          examples:
+            empty:
+              value: ''
     Replaced:
       description: The value was replaced.
       headers:
@@ -8031,6 +8056,9 @@ components:
         - $ref: '#/components/schemas/Lifetime'
         - type: string
           const: none
+    # Bodies have this under `*/*`. With an entry `application/json`, hey-api would JSON-encode text and files too.
+    AnyBody:
+      description: JSON, text or any other bytes. The server stores them as they are sent.
     JsonObject:
       type: object
       additionalProperties: true
@@ -8204,7 +8232,7 @@ components:
       oneOf:
         - required: [key]
         - required: [key_b64]
-      properties:
+      properties: &listed-key-members
         key:
           type: string
           description: The key, if it is valid UTF-8 without U+0000.
@@ -8250,6 +8278,65 @@ components:
           type: string
           contentEncoding: base64
           description: The value in base64, if it has other bytes.
+    EmptyBody:
+      description: |
+        No bytes. The members do not apply to an empty body. They keep the type that generators give a 201 the same as
+        `ListedKey`, for code that sends `Prefer: return=representation`.
+      maxLength: 0
+      required: [seq, size]
+      properties: *listed-key-members
+    KeyHistory:
+      type: object
+      description: A page of the history of a key. Has either `key` or `key_b64`.
+      required: [since, versions, next]
+      properties:
+        key:
+          type: string
+        key_b64:
+          type: string
+          contentEncoding: base64
+        since:
+          type: [string, 'null']
+          format: date-time
+          description: The history is complete after this time. `null` if it is complete from the beginning.
+        versions:
+          type: array
+          description: The newest change comes first.
+          items:
+            $ref: '#/components/schemas/KeyVersion'
+        next:
+          type: [string, 'null']
+          description: 'The pagination cursor: pass it to get the next page. Null on the last page.'
+    KeyVersion:
+      type: object
+      description: One change of a key. Only a `Set` has the size and the attributes of a value.
+      required: [seq, cmd]
+      properties:
+        seq:
+          $ref: '#/components/schemas/Count'
+          description: The revision of the change. Pass it as `at` to get the value.
+        cmd:
+          type: string
+          enum: [Set, Rm, Expire]
+        modified:
+          type: string
+          format: date-time
+        by:
+          type: string
+          description: The name of the token that made the change.
+        size:
+          $ref: '#/components/schemas/Count'
+        type:
+          type: string
+        encoding:
+          type: string
+        expires:
+          type: string
+          format: date-time
+        meta:
+          type: object
+          additionalProperties:
+            type: string
     ListedKeyOnly:
       type: object
       description: 'With `Prefer: keys-only`. Has either `key` or `key_b64`.'

@@ -12,16 +12,17 @@ x-library-answers     what the HTTP library answers by itself, before the server
 x-problems            at the top: every problem with its status and title; in a response: those that
                       it may tell of
 x-tail                of a parameter in a path: it goes on over slashes
-x-optional-content    of a response: it may as well have no body
+x-schema-with         of a response: for a flag, the schema of the JSON that it selects
 x-prefix              of a header: it stands for every one whose name begins so
 x-item-schema         of lines of JSON, or of events: the schema of each
 x-depends-on          of a parameter or a body: what else makes a value right or wrong
-x-required-without    of a body that is optional: the parameter without which it is required
+x-required-without    of an optional body or header: the parameter without which it is required
 x-also                of a path: other paths that are the same
 x-endless             of a parameter: with it, the answer goes on until the client ends it
 x-generated           of a parameter: what generated requests send instead of its examples
 x-list                of a header: a list, that may come as several fields
-x-absent-with         of a header that is required: the parameter without which it is
+
+Other tools ignore these fields. So none may permit what the standard fields forbid.
 """
 import gzip
 import json
@@ -200,11 +201,8 @@ class Description:
                 findings.append(f"header {name} is not described")
                 continue
             findings += self._check_field(name, described[low][1], value)
-        query = urllib.parse.unquote(exchange.target.partition("?")[2], errors="replace")
-        parameters = {part.partition("=")[0] for part in query.split("&")}
         for low, (name, header) in described.items():
-            if (header.get("required") and low not in seen
-                    and header.get("x-absent-with") not in parameters):
+            if low not in seen and is_required(header, exchange.target):
                 findings.append(f"header {name} is missing")
         return findings
 
@@ -228,8 +226,19 @@ class Description:
             instance = float(value)
         return [f"header {name}: {finding}" for finding in self.mismatches(schema, instance)]
 
+    def is_empty(self, media):
+        """Whether MEDIA, an entry of `content`, describes an empty body."""
+        return self.resolve(media.get("schema", {})).get("maxLength") == 0
+
+    def may_be_empty(self, response):
+        """Whether RESPONSE, which has content, may also have neither a body nor a Content-Type."""
+        return self.is_empty(response["content"].get("*/*", {}))
+
     def _check_content(self, response, exchange):
         content = response.get("content", {})
+        for flag, schema in response.get("x-schema-with", {}).items():
+            if has_flag(exchange.target, flag):
+                content = {"application/json": {"schema": schema}}
         media_type = exchange.field("Content-Type")
         findings = []
         if exchange.has_no_body() and exchange.body_bytes > 0:
@@ -240,14 +249,12 @@ class Description:
             if exchange.body_bytes > 0:
                 findings.append("there is a body, and no content described")
             return findings
-        if media_type is None and response.get("x-optional-content"):
-            if exchange.body_bytes > 0:
-                findings.append("there is a body without a Content-Type")
-            return findings
         if media_type is None:
-            return findings + ["there is no Content-Type"]
+            if exchange.body_bytes > 0 or not self.may_be_empty(response):
+                findings.append("there is no Content-Type")
+            return findings
         media = find_media(content, media_type)
-        if media is None:
+        if media is None or self.is_empty(media):
             return findings + [f"Content-Type {media_type} is not described"]
         if exchange.has_no_body():
             return findings
@@ -325,6 +332,17 @@ class Description:
             validator = jsonschema.Draft202012Validator(root)
             self._validators[id(schema)] = validator
         return [explain(error) for error in validator.iter_errors(instance)]
+
+
+def has_flag(target, flag):
+    query = urllib.parse.parse_qsl(target.partition("?")[2], keep_blank_values=True)
+    return any(name == flag and value.lower() in ("", "1", "true") for name, value in query)
+
+
+def is_required(header, target):
+    """Whether the response to TARGET must have HEADER."""
+    flag = header.get("x-required-without")
+    return header.get("required") or (flag is not None and not has_flag(target, flag))
 
 
 def items_of(kind, body):

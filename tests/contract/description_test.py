@@ -34,6 +34,18 @@ def value_of(body=b"hello", method="GET", status=200, target="/keys/a/b", change
     return Exchange("test", method, target, [], status, without(fields, drop) + list(change), body)
 
 
+def history_of(version):
+    fields = [("Content-Type", "application/json"), ("Cache-Control", "no-store"),
+              ("X-Content-Type-Options", "nosniff")]
+    body = json.dumps({"key": "a", "since": None, "versions": [version], "next": None})
+    return Exchange("test", "GET", "/keys/a?limit=1&history", [], 200, fields, body.encode())
+
+
+def created(body, *more):
+    fields = [("ETag", '"17"'), ("Location", "/keys/a"), *more]
+    return Exchange("test", "PUT", "/keys/a", [], 201, fields, body)
+
+
 def changes_of(body, kind="application/x-ndjson"):
     fields = [("Content-Type", kind), ("Cache-Control", "no-store"), ("X-Accel-Buffering", "no"),
               ("X-Content-Type-Options", "nosniff"), ("Transfer-Encoding", "chunked")]
@@ -71,8 +83,10 @@ class Right(unittest.TestCase):
         self.assertIn("is not described", many[0])
 
     def test_a_header_may_be_missing_with_a_parameter(self):
-        history = value_of(drop="ETag", target="/keys/a?limit=1&history")
-        self.assertEqual(DESCRIPTION.check(history), [])
+        self.assertEqual(DESCRIPTION.check(history_of({"seq": 1, "cmd": "Rm"})), [])
+
+    def test_a_201_may_be_empty(self):
+        self.assertEqual(DESCRIPTION.check(created(b"")), [])
 
     def test_a_path_may_have_two_forms(self):
         for target in ("/keys", "/keys/", "/%6beys/?limit=1"):
@@ -119,6 +133,17 @@ class Wrong(unittest.TestCase):
         self.expect(problem({"type": "/problems/method-not-allowed", "status": 405,
                              "title": "Method not allowed"}, 405, "/livez", "DELETE"),
                     "header Allow is missing")
+
+    def test_header_that_is_missing_with_a_false_flag(self):
+        self.expect(value_of(drop="ETag", target="/keys/a?history=0"), "header ETag is missing")
+
+    def test_history_of_another_form(self):
+        self.expect(history_of({"seq": 1}), "'cmd' is a required property")
+        self.expect(value_of(target="/keys/a?history"), "text/plain is not described")
+
+    def test_201_that_is_neither_empty_nor_json(self):
+        self.expect(created(b"x"), "there is no Content-Type")
+        self.expect(created(b"x", ("Content-Type", "text/plain")), "text/plain is not described")
 
     def test_header_that_is_there_twice(self):
         self.expect(value_of(change=[("etag", '"18"')]), "header etag is there twice")

@@ -77,6 +77,7 @@ class Lint:
             body = self.description.resolve(operation.get("requestBody"))
             if body:
                 self.check_content(where, body["content"])
+                self.check_any_body(where, body["content"])
             for status, response in operation["responses"].items():
                 if "$ref" not in response:
                     self.check_response(f"{where}, {status}", response)
@@ -93,6 +94,16 @@ class Lint:
             if not parameter.get("x-depends-on"):
                 self.find(name, "has no example")
         self.check_examples(name, schema, examples)
+        if (self.admits(schema, "true") and not self.admits(schema, "other")
+                and not self.admits(schema, True)):
+            self.find(name, "is a flag, and admits no boolean")
+
+    def admits(self, schema, instance):
+        return not self.description.mismatches(schema, instance)
+
+    def check_any_body(self, where, content):
+        if "*/*" in content and not self.admits(content["*/*"]["schema"], {}):
+            self.find(where, "takes a body of any type, and admits no JSON object")
 
     def check_header(self, name, header):
         if "example" not in header:
@@ -105,10 +116,16 @@ class Lint:
             for mismatch in self.description.mismatches(schema, example):
                 self.find(where, f"the example is not as it is described: {mismatch}")
 
-    def check_content(self, where, content):
-        # Many generators look at the first kind only, and take bytes of any other for JSON.
-        if "*/*" in content and next(iter(content)) != "application/octet-stream":
+    def check_any_bytes(self, where, content):
+        """Many generators use one kind only: JSON if it is there, or else the first."""
+        if next(iter(content)) != "application/octet-stream":
             self.find(where, "takes any bytes, and does not begin with application/octet-stream")
+        if any(media_type.endswith("json") for media_type in content):
+            self.find(where, "takes any bytes, and names JSON, which generators would prefer")
+
+    def check_content(self, where, content):
+        if "*/*" in content and not self.description.is_empty(content["*/*"]):
+            self.check_any_bytes(where, content)
         for media_type, media in content.items():
             examples = [one["value"] for one in media.get("examples", {}).values()]
             if not examples:

@@ -71,6 +71,18 @@ class Lacking(unittest.TestCase):
         self.expect("POST /keys: takes any bytes, and does not begin", lambda document: document[
             "paths"]["/keys"]["post"]["requestBody"]["content"].pop("application/octet-stream"))
 
+    def test_a_flag_without_a_boolean_is_refused(self):
+        self.expect("Lock: is a flag", lambda document: document["components"]["parameters"][
+            "Lock"]["schema"]["anyOf"].pop(0))
+
+    def test_a_body_must_admit_json_without_naming_it(self):
+        def content(document):
+            return document["paths"]["/keys"]["post"]["requestBody"]["content"]
+        self.expect("admits no JSON object",
+                    lambda document: content(document)["*/*"].update(schema={"type": "string"}))
+        self.expect("names JSON",
+                    lambda document: content(document).update({"application/json": {}}))
+
     def test_a_problem(self):
         def responses(document):
             return document["components"]["responses"]

@@ -98,6 +98,8 @@ class Maker:
     def value(self, parameter, random):
         """A value that PARAMETER may have, as text of a target or a header."""
         schema = self.description.resolve(parameter["schema"])
+        if "anyOf" in schema:
+            schema = random.choice(schema["anyOf"])
         examples = [self.description.resolve(one)["value"]
                     for one in parameter.get("examples", {}).values()]
         if "example" in parameter:

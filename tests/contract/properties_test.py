@@ -6,7 +6,7 @@ import os
 import unittest
 
 from client import Closed
-from description import Description, decoded_path
+from description import Description, decoded_path, is_required
 from exchanges import Exchange
 from model import Wrong
 from properties import Run, run
@@ -51,8 +51,8 @@ class Fake:
         response = self.description.resolve(place.responses[str(status)])
         fields = [(name, str(self.description.resolve(header)["example"]))
                   for name, header in response["headers"].items()
-                  if self.description.resolve(header).get("required")]
-        if "content" in response and not response.get("x-optional-content"):
+                  if is_required(self.description.resolve(header), request.target)]
+        if "content" in response and not self.description.may_be_empty(response):
             fields.append(("Content-Type", self.types[decoded_path(request.target)]
                            if status == 200 else "application/problem+json"))
         if fault == "adds a header":

@@ -32,6 +32,10 @@ class Release(Description):
         """The few objects that 0.4.0 left open stay open."""
         return schema
 
+    def may_be_empty(self, response: dict[str, Any]) -> bool:
+        """0.4.0 said so only in a field of its own."""
+        return "x-optional-content" in response
+
     def check(self, exchange: Exchange) -> list[str]:
         """Returns what a client of 0.4.0 would refuse in a successful response."""
         place = self.place(exchange.method, exchange.target)
