@@ -84,13 +84,13 @@ header() {
 
 # The increment alone.
 eval "$(block 'A rate limit' 2)"
-try_limit amy ben
+try_limit 'amy #1' 'amy #2'
 expect 0 set rate/cat 2 --server "$kv"
 check "a full counter without a TTL refuses" fails allow cat
 check "the increment alone gives it no TTL" [ -z "$(header cat aryavarth-expires)" ]
 
 define 'A rate limit'
-try_limit ann bob
+try_limit 'ann?incr=0#' bob
 check "the repair serves nobody" [ "$(crowd cat)" -eq 0 ]
 check "the counter gets a TTL" [ -n "$(header cat aryavarth-expires)" ]
 etag=$(header cat etag)
@@ -204,6 +204,8 @@ interrupt restart
 check "a transfer goes on after a kill: $result" [ "$result" = '0 75 25' ]
 check "no account is overdrawn" fails transfer a b 76
 check "no money goes to a missing account" fails transfer a c 1
+expect 0 set 'c# &+' 0 --server "$kv"
+check "an account may have any name" transfer a 'c# &+' 1
 interrupt lose_disk
 check "a lost disk gets no money from nowhere: $result" [ "$result" = '1 ' ]
 finish
