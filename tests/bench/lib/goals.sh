@@ -92,6 +92,7 @@ print_goals() {
 	goal 'cache: peak size of the directory / its bound' most 1 'cache, zipfian' 'of bound'
 	goal 'cache: hit ratio / that of LRU' least 0.9 'cache, zipfian' 'of LRU'
 	print_user_goals
+	print_client_goals
 	print_sync_goals
 	print_tail_goals
 	[[ ${shown[*]} != *before ]] || print_instruction_goals

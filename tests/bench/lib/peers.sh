@@ -18,8 +18,8 @@ is_installed() {
 		pkg-config --exists fuse3
 	elif [[ $1 = libnghttp2-dev ]]; then
 		pkg-config --exists libnghttp2
-	elif [[ $1 = python3-cryptography ]]; then
-		/usr/bin/python3 -c 'import cryptography' 2>/dev/null
+	elif [[ $1 = python3-* ]]; then
+		/usr/bin/python3 -c "import ${1#python3-}" 2>/dev/null
 	else
 		command -v "${command_of[$1]}" >/dev/null
 	fi
