@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """What clients do during the faults, and the checks of what they saw."""
 import collections
+import contextlib
 import itertools
 import random
 import threading
@@ -19,6 +20,15 @@ PAUSE_SECONDS = 0.2
 
 # From `begin` to `end`, the client said that it held the lock.
 Tenure = collections.namedtuple("Tenure", "begin end token who")
+
+
+@contextlib.contextmanager
+def faults_allowed() -> Iterator[None]:
+    try:
+        yield
+    except Raised as error:
+        if error.kind not in ("OutcomeUnknown", "Unavailable", "LockLost"):
+            raise
 
 
 class Workload:
@@ -136,12 +146,31 @@ class Worker(threading.Thread):
             if self.rests and self.has_succeeded():
                 continue
             phase = self.phase
-            try:
+            with faults_allowed():
                 self.job(self.kv)
                 self.successful_phase = phase
-            except Raised as error:
-                if error.kind not in ("OutcomeUnknown", "Unavailable", "LockLost"):
-                    raise
+
+
+class Takeover(threading.Thread):
+    """HOLDER knows only the leader, so the fault ends its lease. RIVAL waits for the lock."""
+
+    def __init__(self, holder: Remote, rival: Remote, key: str) -> None:
+        super().__init__(daemon=True, name=f"the lock of {holder.driver.name}")
+        self.holder, self.rival, self.key = holder, rival, key
+        self.has_begun = False
+        self.both_held: bool | None = None  # None: the rival has not had the lock yet
+        self.start()
+
+    def hold(self, lock: Remote) -> None:
+        self.has_begun = True
+        while self.both_held is None:
+            with faults_allowed():
+                self.both_held = self.rival.lock(self.key, lambda _: lock.held())
+
+    def run(self) -> None:
+        while not self.has_begun:
+            with faults_allowed():
+                self.holder.lock(self.key, self.hold, ttl=LOCK_TTL)
 
 
 class Mirror(threading.Thread):
