@@ -161,6 +161,10 @@ wanted+=('tests/cli/forgotten.sh nothing runs it' 'tests/cluster/behind nothing 
 	'tests/cli/negated.sh cannot fail a test' 'tests/unit/base/bare_test.c has no tier'
 	'tests/unit/base/misnamed_tests.c nothing runs it')
 
+mkdir clients
+printf '%s\n' 'def long():' '    '{1..600} >clients/long.py
+wanted+=('clients/long.py function of more than 70' 'clients/long.py file of more than 600')
+
 expect_findings
 
 plant_tree
