@@ -3,12 +3,15 @@
 // be repeated after a lost response.
 import session from 'express-session'
 import {folderOf, MAX_TTL, refuseOptions} from './adapter.js'
-import {connect, PreconditionFailed, TooLarge} from './client.js'
+import {connect, OutcomeUnknown, PreconditionFailed, TooLarge} from './client.js'
 
 /** @typedef {import('express-session').SessionData} SessionData */
 /** @template T @typedef {(error: unknown, result?: T) => void} Callback */
 
 const WRITE = {type: 'application/json', idempotent: true}
+const CAS_TRIES = 3
+// An empty value is a placeholder, which reads as no session.
+const PLACEHOLDER = {ttl: 60, ifAbsent: true}
 
 /**
  * Calls back outside the promise, so that an exception of the callback is no failure of the store.
@@ -60,7 +63,7 @@ export class AryavarthStore extends session.Store {
   get(id, callback) {
     answer(callback, async () => {
       const entry = await this.#client.entry(this.#prefix + id, {as: 'text'})
-      return entry ? sessionOf(entry) : null
+      return entry?.value ? sessionOf(entry) : null
     })
   }
 
@@ -69,8 +72,27 @@ export class AryavarthStore extends session.Store {
     const ttl = this.#secondsLeft(data)
     if (ttl <= 0) return this.destroy(id, callback)
     answer(callback, async () => {
-      await this.#client.set(this.#prefix + id, JSON.stringify(data), {...WRITE, ttl})
+      await this.#save(this.#prefix + id, JSON.stringify(data), ttl)
     })
+  }
+
+  /**
+   * Fencing: a frozen node can apply a write much later, even after a logout. So the write names
+   * the revision that it replaces. A key is absent after a logout too, hence the placeholder.
+   * @param {string} key @param {string} json @param {number} ttl
+   */
+  async #save(key, json, ttl) {
+    for (let tries = 0; tries < CAS_TRIES; tries++) {
+      try {
+        const entry = await this.#client.entry(key, {as: 'bytes'})
+        const ifSeq = entry?.seq ?? await this.#client.set(key, '', PLACEHOLDER)
+        return await this.#client.set(key, json, {type: WRITE.type, ttl, ifSeq})
+      } catch (error) {
+        if (!(error instanceof PreconditionFailed || error instanceof OutcomeUnknown)) throw error
+      }
+    }
+    // The other requests of a busy session must not starve this one.
+    return this.#client.set(key, json, {...WRITE, ttl})
   }
 
   /** @param {string} id @param {SessionData} data @param {Callback<void>} [callback] */
@@ -112,7 +134,7 @@ export class AryavarthStore extends session.Store {
     answer(callback, async () => {
       const sessions = Object.create(null)
       for await (const entry of this.#client.list(this.#prefix, {as: 'text'})) {
-        sessions[entry.key.slice(this.#prefix.length)] = sessionOf(entry)
+        if (entry.value) sessions[entry.key.slice(this.#prefix.length)] = sessionOf(entry)
       }
       return sessions
     })

@@ -24,6 +24,7 @@ from . import (AryavarthError, Client, Entry, LivesElsewhere, OutcomeUnknown, Pr
 _MAX_QUERY_BYTES = 7000
 # The server's longest TTL, 100 years. Apps write larger numbers to mean "for ever".
 _MAX_TTL = 3155760000
+_CAS_TRIES = 3
 
 
 @functools.lru_cache(maxsize=None)
@@ -31,6 +32,10 @@ def _shared_client(servers: str, **options: Any) -> Client:
     """Django makes a backend for each thread or async context. Those of a process share their
     connections, and what they know of failed nodes."""
     return Client(servers=servers or None, **options)
+
+
+def _is_session(key: object) -> bool:
+    return str(key).startswith("django.contrib.sessions.")
 
 
 def _is_counter(value: object) -> bool:
@@ -96,16 +101,32 @@ class AryavarthCache(BaseCache):  # type: ignore[misc]
 
     def set(self, key: object, value: object, timeout: float | None = DEFAULT_TIMEOUT,
             version: int | None = None) -> None:
-        if ttl := self._ttl(timeout):
-            self._client.set(self._key(key, version), _dump(value), ttl=ttl, idempotent=True)
-        else:
+        name, stored, ttl = self._key(key, version), _dump(value), self._ttl(timeout)
+        if not ttl:
             self.delete(key, version)
+        elif not (_is_session(key) and self._replace(name, stored, ttl)):
+            self._client.set(name, stored, ttl=ttl, idempotent=True)
+
+    def _replace(self, name: str, stored: Any, ttl: float | str) -> bool:
+        """Fencing: a frozen node can apply a write much later, even after a logout. So the write
+        names the revision that it replaces. Returns False if rivals keep winning."""
+        for _ in range(_CAS_TRIES):
+            entry = self._client.entry(name)
+            with contextlib.suppress(PreconditionFailed, OutcomeUnknown):
+                self._client.set(name, stored, ttl=ttl, if_seq=entry.seq if entry else 0)
+                return True
+        return False
 
     def add(self, key: object, value: object, timeout: float | None = DEFAULT_TIMEOUT,
             version: int | None = None) -> bool:
         client, name, ttl = self._client, self._key(key, version), self._ttl(timeout)
         if not ttl:
             return client.entry(name) is None
+        if _is_session(key) and value:
+            # A key is absent after a logout too, so a late creation must bring back no data.
+            if is_added := self.add(key, {}, timeout, version):
+                self.set(key, value, timeout, version)
+            return is_added
         # After a lost response, the ID tells this write from a rival's with the same value.
         meta = {"add-id": uuid.uuid4().hex}
         create = functools.partial(client.set, name, _dump(value), ttl=ttl, meta=meta,

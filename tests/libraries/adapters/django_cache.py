@@ -2,6 +2,7 @@
 """Promise: the Django backend keeps the contract of Django's caches.
 Tier: real servers, from adapters.py. They have a default TTL, and a second shard."""
 import asyncio
+import contextlib
 import decimal
 import os
 import pathlib
@@ -13,9 +14,11 @@ import traceback
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
+from unittest import mock
 
 import aryavarth
 from aryavarth.django import AryavarthCache
+from django.contrib.sessions.backends.cache import KEY_PREFIX as SESSION
 from django.core.exceptions import ImproperlyConfigured
 from failures import PATIENCE_SECONDS, wait_for
 
@@ -138,6 +141,18 @@ class Cache(unittest.TestCase):
         self.behind_proxy("before").set("k", 1)
         self.assertRaises(aryavarth.OutcomeUnknown, self.behind_proxy("after").incr, "k")
         self.assertEqual(cache.get("k"), 2)
+
+    def test_saves_that_a_frozen_node_applies_late_undo_no_logout(self) -> None:
+        with mock.patch.object(cache, "_client", wraps=kv) as client:
+            self.assertTrue(cache.add(SESSION, {"user": 1}))
+            self.assertFalse(cache.add(SESSION, {"user": 2}))
+            self.assertEqual(cache.get(SESSION), {"user": 1})
+            cache.set(SESSION, {"user": 3})
+        cache.delete(SESSION)
+        for write in client.set.call_args_list:
+            with contextlib.suppress(aryavarth.PreconditionFailed):
+                kv.set(*write.args, **write.kwargs)
+        self.assertEqual(cache.get(SESSION), {})
 
     def test_the_backends_of_all_threads_share_a_client(self) -> None:
         cache.close()

@@ -86,6 +86,31 @@ test('a logout during the touch of a large session stands', async () => {
   assert.ok(await sessions().get('race') === null)
 })
 
+test('saves that a frozen node applies late undo no later save and no logout', async () => {
+  const writes = []
+  const client = connect({fetch: (url, request) => {
+    if (request.method) writes.push(() => fetch(url, {...request, signal: null}))
+    return fetch(url, request)
+  }})
+  const store = sessions({prefix: 'late'})
+  for (const user of [1, 2]) await sessions({client, prefix: 'late'}).set('a', {user})
+  for (const wanted of [{user: 3}, null]) {
+    await (wanted ? store.set('a', wanted) : store.destroy('a'))
+    for (const write of writes) await (await write()).arrayBuffer()
+    assert.deepEqual(await store.get('a'), wanted)
+  }
+  assert.deepEqual(Object.keys(await store.all()), [])
+})
+
+test('touches do not starve a save', async () => {
+  const client = connect({fetch: async (url, request) => {
+    await sessions().touch('busy', {})
+    return fetch(url, request)
+  }})
+  await sessions({client}).set('busy', {user: 1})
+  assert.deepEqual(await sessions().get('busy'), {user: 1})
+})
+
 test('all, length and clear span shards, and spare the neighbours', async () => {
   const store = sessions({prefix: 'split'})
   await kv.set('splitter', 1)
