@@ -27,14 +27,14 @@ async function run(name) {
   await kv.lock(`${queue}/leases/${name}`, {ttl: Number(ttl), wait: 0}, async lease => {
     const job = await kv.entry(`${queue}/jobs/${name}`, {as: 'bytes'})
     if (!job) return // Another worker has finished it since our list.
-    const deadLetters = []
     try {
       await work(JSON.parse(new TextDecoder().decode(job.value)), lease.signal)
     } catch (error) {
       console.error(`${job.key} has failed: ${error}`)
-      deadLetters.push({set: `${queue}/failed/${name}`, value: job.value, type: job.type})
+      if (!lease.held) return
+      await kv.set(`${queue}/failed/${name}`, job.value, {type: job.type, ttl: 'none'})
     }
-    if (lease.held) await kv.transaction([{delete: job.key, ifSeq: job.seq}, ...deadLetters])
+    if (lease.held) await kv.delete(job.key, {ifSeq: job.seq})
   })
 }
 

@@ -30,14 +30,14 @@ def run(queue: str, name: str, ttl: int) -> None:
         job = kv.entry(f"{queue}/jobs/{name}", as_="bytes")
         if job is None:
             return  # Another worker has finished it since our list.
-        dead_letters = []
         try:
             work(json.loads(job.value), lease.lost)
         except Exception as error:
             print(f"{job.key} has failed: {error!r}", file=sys.stderr)
-            dead_letters.append(aryavarth.Set(f"{queue}/failed/{name}", job.value, type=job.type))
+            if lease.held:
+                kv.set(f"{queue}/failed/{name}", job.value, type=job.type, ttl="none")
         if lease.held:
-            kv.transaction([aryavarth.Delete(job.key, if_seq=job.seq), *dead_letters])
+            kv.delete(job.key, if_seq=job.seq)
 
 
 def run_next(queue: str, ttl: int) -> bool:

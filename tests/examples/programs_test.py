@@ -279,10 +279,11 @@ class Worker(Case):
         self.assertEqual(worker.line(), "started long")
 
     def test_sets_a_failed_job_aside_and_outlasts_a_restart(self):
-        self.put("a b/jobs/bad", b"\xff")
+        job = b"\xff" * 3200000  # too large for a transaction
+        self.put("a b/jobs/bad", job)
         worker = self.worker()
         self.await_keys("a b/failed/bad")
-        self.assertEqual(self.get("keys/a%20b/failed/bad"), b"\xff")
+        self.assertEqual(self.get("keys/a%20b/failed/bad"), job)
         self.restart()
         self.put_job("good", 0)
         self.assert_runs(worker, "good")
