@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 // One request to one node. It ends at its deadline, at the caller's signal, or if the node freezes.
+import {now} from './clock.js'
 import {DecodeError} from './errors.js'
 import {concat} from './values.js'
 
@@ -12,6 +13,7 @@ import {concat} from './values.js'
  * @property {import('./upload.js').Upload} [upload] a body that can be sent only once
  * @property {boolean} [isStreamed] the caller reads the body of a success from the attempt
  * @property {boolean} [isLong] the timeout counts from the last progress
+ * @property {boolean} [isUrgent] it does not queue behind other calls
  * @property {number} [idle] the seconds for which the server may rightly send nothing
  * @property {boolean} [mayBeMissing] `key-not-found` is a reply with the status 404, and no error
  *
@@ -22,9 +24,6 @@ import {concat} from './values.js'
 /** A node gets a ping after so many seconds of silence; later if the request may be idle. */
 export const SILENCE = 1
 const IDLE_SILENCE = 5
-
-/** The monotonic clock. All times of the client are seconds. */
-export const now = () => performance.now() / 1000
 
 /**
  * Whether ERROR of fetch proves that no server has got the request.

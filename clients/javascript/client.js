@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 // The client for programs, `aryavarth/client`. client.d.ts describes each call.
 import {parseAddresses} from './addresses.js'
-import {now} from './attempt.js'
+import {backoff, now, sleep} from './clock.js'
 import {PreconditionFailed, TooLarge, Unavailable} from './errors.js'
-import {Failover, backoff, sleep} from './failover.js'
+import {Failover} from './failover.js'
 import {checkKey, checkPrefix, keyOf, pathOf, queryOf} from './keys.js'
 import {Lock} from './lock.js'
 import {
@@ -36,7 +36,7 @@ export function connect(options = {}) {
   const env = /** @type {any} */ (globalThis).process?.env ?? {}
   const {servers = env.ARYAVARTH_SERVER || '8080', token = env.ARYAVARTH_TOKEN} = options
   const addresses = parseAddresses(servers, token)
-  return new Client(new Failover(addresses, options.timeout ?? 10, options.fetch))
+  return new Client(new Failover(addresses, options.timeout, options.fetch))
 }
 
 /** @param {unknown} amount A number beyond 2^53 may have been rounded already. */
@@ -112,7 +112,8 @@ class Client {
       const path = pathOf(key, {ttl: ttlOf(options.ttl)})
       const headers = headersOf(options, (source instanceof Blob && source.type) || BYTES_TYPE)
       const request = {method: 'PUT', path, headers, upload, isLong: true}
-      return seqOf(await this.#failover.send(request, options))
+      const {timeout = this.#failover.uploadTimeout, signal} = options
+      return seqOf(await this.#failover.send(request, {timeout, signal}))
     } finally {
       upload.close()
     }

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Client-side failover: chooses the node for a request, and decides whether to send it again.
-import {Attempt, SILENCE, now} from './attempt.js'
+import {Attempt, SILENCE} from './attempt.js'
+import {backoff, now, sleep} from './clock.js'
 import {LockLost, Locked, OutcomeUnknown, Unavailable, errorOf, problemOf} from './errors.js'
+import {Slots} from './slots.js'
 
 /** @typedef {import('./attempt.js').Limits} Limits */
 /** @typedef {import('./attempt.js').Reply} Reply */
@@ -17,30 +19,8 @@ import {LockLost, Locked, OutcomeUnknown, Unavailable, errorOf, problemOf} from 
 
 const PING_MS = 2000
 const OTHERS_PING_MS = 1000
-const TIMER_MAX_MS = 2 ** 31 - 1
-
-/**
- * @param {number} seconds
- * @param {AbortSignal} [signal] ends the sleep with its reason
- */
-export async function sleep(seconds, signal) {
-  const end = now() + seconds
-  for (let left = seconds; left > 0 && !signal?.aborted; left = end - now()) {
-    await new Promise(resolve => {
-      const wake = () => {
-        clearTimeout(timer)
-        signal?.removeEventListener('abort', wake)
-        resolve(undefined)
-      }
-      const timer = setTimeout(wake, Math.min(left * 1000, TIMER_MAX_MS))
-      signal?.addEventListener('abort', wake)
-    })
-  }
-  signal?.throwIfAborted()
-}
-
-/** @param {number} round counts from 0. Returns the seconds to pause after it, with jitter. */
-export const backoff = round => Math.min(0.05 * 2 ** round, 1) * (1 - Math.random() / 2)
+/** A call may wait for a slot for this share of its time. The rest is for the response. */
+const QUEUE_SHARE = 0.8
 
 export class Node {
   heardAt = -Infinity
@@ -150,24 +130,84 @@ async function tryNode(node, request, limits) {
   return {error, mayHaveActed: !isRefusal, isLasting}
 }
 
-/** @param {Failure[]} failures Returns the most telling error, with the messages of all. */
-function sumUp(failures) {
-  const errors = failures.map(failure => failure.error)
-  const best = errors.find(error => error.status) ?? errors[0]
-  const message = errors.map(error => error.message).join('; ')
-  return new /** @type {typeof Unavailable} */ (best.constructor)(message, best)
+/** The attempts of one request, and their failures. */
+class Retries {
+  /** @type {Failure[]} of the last round */
+  #failures = []
+  /** @type {OutcomeUnknown | undefined} */
+  #unknown
+  /** No attempt begins after this time. */
+  #end
+  #request
+  #limits
+
+  /**
+   * @param {Request} request
+   * @param {Limits & {idempotent?: boolean}} limits
+   */
+  constructor(request, limits) {
+    this.#request = request
+    this.#limits = limits
+    this.#end = limits.deadline
+  }
+
+  /** @param {Node[]} nodes Tries each once. Returns undefined if another round may follow. */
+  async tryEach(nodes) {
+    const {method, upload} = this.#request
+    const {deadline, signal, idempotent} = this.#limits
+    this.#failures = []
+    for (const node of nodes) {
+      const start = now()
+      const result = await tryNode(node, this.#request, this.#limits).catch(error => {
+        // A refusal says nothing about an earlier attempt, which may even be its cause.
+        const isAboutLock = error instanceof Locked || error instanceof LockLost
+        throw this.#unknown && !isAboutLock && !signal?.aborted ? this.#unknown : error
+      })
+      if (!('error' in result)) return result
+      const {error} = result
+      this.#failures.push(result)
+      if (method && result.mayHaveActed)
+        this.#unknown = new OutcomeUnknown(`the write may have been done: ${error.message}`, error)
+      if ((this.#unknown && !idempotent) || upload?.wasRead) throw this.error()
+      // If the deadline cut off the next refusal, the outcome would be unknown.
+      if (method && !idempotent && error.status)
+        this.#end = Math.min(this.#end, deadline - 1.25 * (now() - start))
+      if (error.status === 429 || now() >= this.#end) break
+    }
+  }
+
+  /** @param {number} round Returns the seconds until the next one, or throws if there is none. */
+  pause(round) {
+    const pauses = this.#failures.filter(failure => !failure.isLasting)
+      .map(failure => failure.error.retryAfter || backoff(round))
+    const pause = Math.max(...pauses)
+    if (pauses.length === 0 || now() + pause >= this.#end) throw this.error()
+    return pause
+  }
+
+  /** The most telling error, with the messages of all. */
+  error() {
+    const errors = this.#failures.map(failure => failure.error)
+    if (errors.length === 0) return new Unavailable('too many calls wait; make fewer at once')
+    const best = errors.find(error => error.status) ?? errors[0]
+    const message = errors.map(error => error.message).join('; ')
+    return this.#unknown ?? new /** @type {typeof Unavailable} */ (best.constructor)(message, best)
+  }
 }
 
 export class Failover {
   #nodes
+  #slots = new Slots()
 
   /**
    * @param {Address[]} addresses
-   * @param {number} timeout
+   * @param {number} [timeout]
    * @param {import('./client.js').Fetch} [fetch]
    */
   constructor(addresses, timeout, fetch) {
-    this.timeout = timeout
+    this.timeout = timeout ?? 10
+    // fetch cannot tell that the socket's buffer drains, which takes long on a slow link.
+    this.uploadTimeout = timeout ?? 120
     this.#nodes = addresses.map(address => new Node(address, fetch))
     for (const node of this.#nodes) node.others = this.#nodes.filter(other => other !== node)
   }
@@ -179,30 +219,20 @@ export class Failover {
    * @returns {Promise<Reply>}
    */
   async send(request, {timeout = this.timeout, signal, idempotent}) {
-    const limits = {deadline: now() + timeout, timeout, signal}
-    /** @type {OutcomeUnknown | undefined} */
-    let unknown
+    const deadline = now() + timeout
+    const retries = new Retries(request, {deadline, timeout, signal, idempotent})
+    const slots = request.isUrgent || request.idle || request.upload ? undefined : this.#slots
     for (let round = 0; ; round++) {
-      const failures = []
-      for (const node of [...this.#nodes].sort((a, b) => a.failedAt - b.failedAt)) {
-        const result = await tryNode(node, request, limits).catch(error => {
-          // A refusal says nothing about an earlier attempt, which may even be its cause.
-          const isAboutLock = error instanceof Locked || error instanceof LockLost
-          throw unknown && !isAboutLock && !signal?.aborted ? unknown : error
-        })
-        if (!('error' in result)) return result
-        const {error} = result
-        if (request.method && result.mayHaveActed)
-          unknown = new OutcomeUnknown(`the write may have been done: ${error.message}`, error)
-        if ((unknown && !idempotent) || request.upload?.wasRead) throw unknown ?? error
-        failures.push(result)
-        if (error.status === 429 || now() >= limits.deadline) break
+      if (slots && !await slots.acquire(QUEUE_SHARE * (deadline - now()), signal))
+        throw retries.error()
+      try {
+        const nodes = [...this.#nodes].sort((a, b) => a.failedAt - b.failedAt)
+        const reply = await retries.tryEach(nodes)
+        if (reply) return reply
+      } finally {
+        slots?.release()
       }
-      const pauses = failures.filter(failure => !failure.isLasting)
-        .map(failure => failure.error.retryAfter || backoff(round))
-      const pause = Math.max(...pauses)
-      if (pauses.length === 0 || now() + pause >= limits.deadline) throw unknown ?? sumUp(failures)
-      await sleep(pause, signal)
+      await sleep(retries.pause(round), signal)
     }
   }
 }

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: MIT
 // A lock with a lease. Its text has a random ID, so each of its requests may be repeated.
-import {now} from './attempt.js'
+import {backoff, now, sleep} from './clock.js'
 import {AryavarthError, LockLost, Locked, OutcomeUnknown, isTransient} from './errors.js'
-import {backoff, sleep} from './failover.js'
 import {pathOf} from './keys.js'
 import {checkOptions, headersOf, jsonOf, seqOf, ttlOf} from './messages.js'
 import {encode} from './values.js'
@@ -101,13 +100,14 @@ export class Lock {
 
   /**
    * @param {string} method
-   * @param {object} parameters
+   * @param {{renew?: boolean}} parameters
    * @param {CallOptions & {idempotent: boolean}} options
    */
   #send(method, parameters, options) {
     const path = pathOf(this.#key, {lock: true, ...parameters})
     const {body, type} = encode({ID: this.#id})
-    return this.#failover.send({method, path, headers: headersOf({type}), body}, options)
+    const request = {method, path, headers: headersOf({type}), body, isUrgent: parameters.renew}
+    return this.#failover.send(request, options)
   }
 
   /**

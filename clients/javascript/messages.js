@@ -16,7 +16,7 @@ const DURATION = [value => typeof value === 'number' && value > 0, 'a number of 
 /** @type {Record<string, typeof DURATION>} */
 const RULES = {
   as: [value => ['text', 'json', 'bytes'].includes(value), "'text', 'json' or 'bytes'"],
-  ifSeq: [value => Number.isSafeInteger(value) && value >= 0, 'a revision, or 0'],
+  ifSeq: [value => Number.isSafeInteger(value) && value >= 0, 'a revision, or 0 for a missing key'],
   interval: DURATION,
   limit: [value => Math.floor(value) === value && value >= 0, 'a whole number'],
   timeout: DURATION,
@@ -33,7 +33,9 @@ export function checkOptions(options, names) {
   for (const name in options) {
     if (!names.includes(name))
       throw new TypeError(`unknown option ${name}; the options are ${names.join(', ')}`)
-    if (options[name] !== undefined && RULES[name]?.[0](options[name]) === false)
+    // `ifSeq: entry?.seq` would silently have no condition for a missing key.
+    const isGiven = options[name] !== undefined || name === 'ifSeq'
+    if (isGiven && RULES[name]?.[0](options[name]) === false)
       throw new TypeError(`the option ${name} must be ${RULES[name][1]}`)
   }
 }

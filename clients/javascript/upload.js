@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // The body of `setStream`. fetch reports no progress, so the pace of its reads stands for that.
-import {now} from './attempt.js'
+import {now} from './clock.js'
 
 const CHUNK_BYTES = 16384
 
@@ -26,6 +26,7 @@ export class Upload {
 
   /** @param {any} source a Blob, or something iterable such as a stream */
   constructor(source) {
+    if (typeof source === 'string') throw new TypeError('the source must be a stream or a Blob')
     this.#chunks = smallChunksOf(typeof source?.stream === 'function' ? source.stream() : source)
     // A stream of Node that fails without a reader ends the process, so reading begins at once.
     this.#next = this.#chunks.next()

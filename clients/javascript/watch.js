@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // A watch: reads the change feed, and resumes it at the last Mark.
+import {backoff, sleep} from './clock.js'
 import {LivesElsewhere, NotAllowed, isTransient} from './errors.js'
-import {backoff, sleep} from './failover.js'
 import {keyOf, queryOf} from './keys.js'
 import {EVENTS, entryOfItem, foreignResponse} from './messages.js'
 import {bytesOf, concat} from './values.js'

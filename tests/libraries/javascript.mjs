@@ -8,10 +8,10 @@ import {getEventListeners} from 'node:events'
 import {createReadStream} from 'node:fs'
 import {inspect} from 'node:util'
 import {parseAddresses} from '../../clients/javascript/addresses.js'
-import {LockLost, connect} from '../../clients/javascript/client.js'
+import {LockLost, Unavailable, connect} from '../../clients/javascript/client.js'
 import {keyOf, pathOf} from '../../clients/javascript/keys.js'
 import {decode, encode} from '../../clients/javascript/values.js'
-import {check, report} from '../clients/browse/servers.mjs'
+import {check, pause, report} from '../clients/browse/servers.mjs'
 
 const ROUNDS = 3000
 const seed = process.env.ARYAVARTH_SEED ?? randomInt(2 ** 31)
@@ -134,6 +134,47 @@ await check("another server's page is neither a value nor a confirmation", async
   const calls = [kv.get('k'), kv.set('k', 1), kv.delete('k'), kv.expire('k', 1), kv.count(),
     kv.list().next(), kv.watch().next(), kv.transaction([]), kv.lock('k', assert.fail)]
   await Promise.all(calls.map(call => assert.rejects(call, /not from Aryavarth/)))
+})
+
+await check('calls beyond 64 wait unsent, but the renewal of a lock does not', async () => {
+  let sent, gate, open, onRenewal
+  const kv = clientOf(async url => {
+    if (url.includes('renew=true')) onRenewal?.()
+    if (url.includes('lock=')) return new Response('{"seq":1,"deleted":1}')
+    sent++
+    return gate.then(() => new Response('1'))
+  })
+  const burst = async () => {
+    sent = 0
+    gate = new Promise(resolve => (open = resolve))
+    const calls = Array.from({length: 200}, () => kv.incr('k', 1, {timeout: 60}))
+    await assert.rejects(kv.incr('k', 1, {timeout: 0.05}), Unavailable)
+    await assert.rejects(kv.get('k', {signal: AbortSignal.timeout(1)}), {name: 'TimeoutError'})
+    await new Promise(resolve => (onRenewal = resolve))
+    assert.equal(sent, 64)
+    open()
+    await Promise.all(calls)
+    assert.equal(sent, 200)
+  }
+  await kv.lock('k', {ttl: 3600, interval: 0.05}, () => burst().then(burst))
+})
+
+await check('by default, an upload may drain for a minute after its last chunk', async () => {
+  const clock = performance.now.bind(performance)
+  const kv = clientOf(async (url, {body}) => {
+    await new Response(body).text()
+    Object.defineProperty(performance, 'now', {value: () => clock() + 60e3})
+    await pause(1500)
+    return new Response(null, {headers: {etag: '"7"'}})
+  })
+  assert.equal(await kv.setStream('k', new Blob(['v'])), 7)
+})
+
+await check('an undefined ifSeq, and a file name as a stream, are refused', async () => {
+  const kv = clientOf(assert.fail)
+  await assert.rejects(kv.set('k', 1, {ifSeq: undefined}), TypeError)
+  await assert.rejects(kv.transaction([{delete: 'k', ifSeq: undefined}]), TypeError)
+  await assert.rejects(kv.setStream('k', 'photo.jpg'), TypeError)
 })
 
 report()

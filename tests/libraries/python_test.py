@@ -184,6 +184,21 @@ def test_more_watches_than_httpx_pools_starve_no_call_and_end_at_close(url):
     raises(aryavarth.Unavailable, kv.set, "many", 2)
 
 
+def test_an_upload_does_not_run_far_ahead_of_its_receiver():
+    chunks = iter([bytes(16384)] * 1000)
+    is_over = threading.Event()
+
+    def respond(peer, head):
+        peer.sendall(STORED) if head.startswith(b"GET") else is_over.wait()
+
+    with Mock(respond) as mock, client(mock.url) as kv:
+        try:
+            raises(aryavarth.AryavarthError, kv.set_stream, "k", chunks, timeout=1)
+        finally:
+            is_over.set()
+    assert len(list(chunks)) > 950
+
+
 def test_the_source_of_an_upload_runs_in_the_callers_thread(url):
     with client(url) as kv:
         kv.set_stream("source", (b"%d" % threading.get_ident() for _ in range(1)))
@@ -216,6 +231,26 @@ async def test_a_call_that_is_cancelled_at_any_step_harms_no_later_call(url):
             was_running = task.cancel()
             await asyncio.wait([task])
             expect_equal((task.cancelled(), await kv.get("cancel/other")), (was_running, "other"))
+
+
+async def test_calls_beyond_64_wait_unsent_and_cancellations_leak_no_slot():
+    with Mock(lambda peer, head: None) as mock:
+        async with async_client(mock.url) as kv:
+            for sent in 64, 128:
+                tasks = [asyncio.create_task(kv.get("k")) for _ in range(100)]
+                await asyncio.to_thread(wait_for, "all are sent", lambda: len(mock.heads) >= sent)
+                with raises(aryavarth.Unavailable):
+                    await kv.incr("k", timeout=0.2)
+                expect_equal(len(mock.heads), sent)
+                for task in tasks:
+                    task.cancel()
+                await asyncio.wait(tasks)
+
+
+async def test_a_burst_of_writes_succeeds(url):
+    async with async_client(url) as kv:
+        sums = await asyncio.gather(*(kv.incr("burst") for _ in range(200)))
+    expect_equal(sorted(sums), list(range(1, 201)))
 
 
 async def test_a_cancelled_call_closes_its_connection():

@@ -21,14 +21,16 @@ OTHER_PING_SECONDS = 1.0
 POLL_SECONDS = 0.05
 PAUSE_SECONDS_MIN, PAUSE_SECONDS_MAX = 0.05, 1.0
 IDLE_CONNECTIONS_MAX = 64  # for each address
+QUEUE_SHARE = 0.8  # of a call's time, for the wait for a slot; the rest is for the response
 PING = Request("GET", "/livez")
 
 
 class Retries:
     """The failures of one request. Its methods raise when the request must end."""
 
-    def __init__(self, request: Request) -> None:
+    def __init__(self, request: Request, deadline: float) -> None:
         self.request = request
+        self.end = deadline  # no attempt begins later
         self.unknown: AryavarthError | None = None  # of an attempt that may have taken effect
         self._latest: dict[Address, AryavarthError] = {}
         self._is_temporary = False
@@ -52,10 +54,10 @@ class Retries:
         self._latest[address] = error
         self._is_temporary |= was_connected and is_temporary(error)
 
-    def pause(self, left: float) -> float:
+    def pause(self) -> float:
         """Returns the seconds until the next round of all addresses."""
         pause = max([self._pause, *(error.retry_after or 0 for error in self._latest.values())])
-        if not self._is_temporary or pause >= left:
+        if not self._is_temporary or now() + pause >= self.end:
             self.fail()
         self._is_temporary = False
         self._pause = min(2 * self._pause, PAUSE_SECONDS_MAX)
@@ -121,34 +123,51 @@ class Cluster:
 
     async def open(self, request: Request, deadline: float) -> tuple[Reply, Connection]:
         """The caller must keep or close the connection."""
-        retries = Retries(request)
+        retries = Retries(request, deadline)
+        is_exempt = request.is_urgent or request.is_idle or not isinstance(request.body, bytes)
+        slots = None if is_exempt else self.runtime.slots()
         while True:
-            for address in sorted(self.addresses, key=lambda each: each.failed_at):
-                if self.is_closed:
-                    retries.fail(Unavailable("the client is closed"))
-                if now() >= deadline:
-                    retries.fail()
-                connection = self._take(address)
-                is_pinging = self._needs_ping(address, request)
-                try:
-                    if is_pinging:
-                        await self._attempt(connection, PING, deadline)
-                        connection.rest()
-                        is_pinging = False
-                    reply = await self._attempt(connection, request, deadline)
-                except Unavailable as failure:
-                    retries.note(address, failure, connection.has_sent and not is_pinging,
-                                 connection.has_sent)
-                    continue
-                error = None if reply.ok or reply.status in request.expected else reply.error()
-                if error is None or error.problem in request.expected:
-                    reply.is_repeated = retries.unknown is not None
-                    return reply, connection
-                self.keep(connection)
-                retries.note(address, error, was_sent=True, was_connected=True)
-                if reply.status == 429:
-                    break
-            await sleep(self.runtime, retries.pause(deadline - now()))
+            if slots and not await slots.acquire(QUEUE_SHARE * (deadline - now())):
+                retries.fail(Unavailable("too many calls wait; make fewer at once"))
+            try:
+                if result := await self._try_each(retries, deadline):
+                    return result
+            finally:
+                if slots:
+                    slots.release()
+            await sleep(self.runtime, retries.pause())
+
+    async def _try_each(self, retries: Retries, deadline: float) -> tuple[Reply, Connection] | None:
+        request = retries.request
+        for address in sorted(self.addresses, key=lambda each: each.failed_at):
+            if self.is_closed:
+                retries.fail(Unavailable("the client is closed"))
+            if now() >= retries.end:
+                retries.fail()
+            connection = self._take(address)
+            is_pinging = self._needs_ping(address, request)
+            try:
+                if is_pinging:
+                    await self._attempt(connection, PING, deadline)
+                    connection.rest()
+                    is_pinging = False
+                reply = await self._attempt(connection, request, deadline)
+            except Unavailable as failure:
+                retries.note(address, failure, connection.has_sent and not is_pinging,
+                             connection.has_sent)
+                continue
+            error = None if reply.ok or reply.status in request.expected else reply.error()
+            if error is None or error.problem in request.expected:
+                reply.is_repeated = retries.unknown is not None
+                return reply, connection
+            self.keep(connection)
+            retries.note(address, error, was_sent=True, was_connected=True)
+            if request.method != "GET" and not request.idempotent:
+                # If the deadline cut off the next refusal, the outcome would be unknown.
+                retries.end = min(retries.end, deadline - 1.25 * (now() - reply.sent_at))
+            if reply.status == 429:
+                break
+        return None
 
     def _needs_ping(self, address: Address, request: Request) -> bool:
         """A write to a node that has frozen earlier would have an unknown outcome."""

@@ -23,6 +23,7 @@ from ._values import CHUNK_BYTES
 
 # A server or gateway may soon close a connection that was idle for longer.
 LIMITS = httpx.Limits(max_connections=None, max_keepalive_connections=1, keepalive_expiry=4)
+UNSENT_BYTES_MAX = 16384
 URL_BYTES_MAX = 65536  # of httpx
 
 
@@ -137,9 +138,12 @@ class Connection(ABC):
         elif event.endswith(("connect_tcp.complete", "start_tls.complete")):
             self._stream = info["return_value"]
             self._has_replied = False
+            tcp = self._stream.get_extra_info("socket")
             # With httpx 0.23, Nagle's algorithm would delay each body by 40 ms.
-            self._stream.get_extra_info("socket").setsockopt(
-                socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+            tcp.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+            # On a slow link, a large send buffer would hide the progress of an upload.
+            with suppress(AttributeError, OSError):
+                tcp.setsockopt(socket.IPPROTO_TCP, socket.TCP_NOTSENT_LOWAT, UNSENT_BYTES_MAX)
 
 
 class BlockingConnection(Connection):

@@ -58,7 +58,8 @@ class Lease(Generic[Event]):
     async def _send(self, method: str, deadline: float, **query: object) -> Reply:
         return await self._cluster.send(Request(
             method, key_target(self._lock_key, lock="true", **query), {"content-type": JSON},
-            encode({"ID": self._id})[0], idempotent=True, expected=(423, "lock-lost")), deadline)
+            encode({"ID": self._id})[0], idempotent=True, expected=(423, "lock-lost"),
+            is_urgent=query.get("renew") == "true"), deadline)
 
     async def _put(self, renew: str, deadline: float) -> Reply:
         # If a power failure lost the write, the server would give the lock to a second client.

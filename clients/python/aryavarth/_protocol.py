@@ -37,6 +37,7 @@ class Request:
     expected: tuple[str | int, ...] = ()  # the problems and statuses that are results, not errors
     stall: float = 0  # a body may outlast the deadline, until it stalls for so many seconds
     is_download: bool = False  # the caller reads the body of a success
+    is_urgent: bool = False  # it does not queue behind other calls
     is_idle: bool = False  # the server waits for a change, so its silence is normal
 
 

@@ -9,12 +9,15 @@ import queue
 import sys
 import threading
 import time
+from collections import OrderedDict
 from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable, Generator
 from contextlib import suppress
 from typing import Any, Generic, Protocol, TypeVar
+from weakref import WeakKeyDictionary
 
 T = TypeVar("T")
 IDLE_THREAD_SECONDS = 1
+SLOTS = 64
 
 
 def now() -> float:
@@ -67,6 +70,9 @@ class Runtime(Protocol):
 
     def owner(self) -> object:
         """Identifies the callers that may share a connection."""
+
+    def slots(self) -> "Slots | None":
+        """Limits the concurrent requests. None: the number of threads does."""
 
 
 async def sleep(runtime: Runtime, seconds: float) -> None:
@@ -146,6 +152,9 @@ class Threads:
     def owner(self) -> object:
         return os.getpid()
 
+    def slots(self) -> None:
+        return None
+
 
 class _TaskFlag:
     def __init__(self) -> None:
@@ -167,8 +176,36 @@ class _TaskFlag:
         return self._is_set
 
 
+class Slots:
+    """A semaphore with a timeout. Without it, one `gather` takes all of a server's connections."""
+
+    def __init__(self) -> None:
+        self._free = SLOTS
+        self._waiting: OrderedDict[Flag, bool] = OrderedDict()
+
+    async def acquire(self, seconds: float) -> bool:
+        if self._free:
+            self._free -= 1
+            return True
+        flag, end, is_ours = _TaskFlag(), now() + seconds, False
+        self._waiting[flag] = True
+        try:
+            is_ours = await flag.wait(seconds) and now() < end
+        finally:
+            if not self._waiting.pop(flag, False) and not is_ours:
+                self.release()
+        return is_ours
+
+    def release(self) -> None:
+        if self._waiting:
+            self._waiting.popitem(last=False)[0].set()
+        else:
+            self._free += 1
+
+
 class Tasks:
     def __init__(self) -> None:
+        self._slots: WeakKeyDictionary[object, Slots] = WeakKeyDictionary()  # by event loop
         self._tasks: set[asyncio.Task[Any]] = set()  # the loop has only weak references
 
     def flag(self) -> Flag:
@@ -184,6 +221,9 @@ class Tasks:
         with suppress(RuntimeError):  # the garbage collector may run outside a loop
             return os.getpid(), asyncio.get_running_loop()
         return None
+
+    def slots(self) -> Slots:
+        return self._slots.setdefault(asyncio.get_running_loop(), Slots())
 
     async def settle(self) -> None:
         """Lets the tasks of a closed client end."""

@@ -166,6 +166,16 @@ def retries_back_off_until_the_deadline(t: Trial) -> None:
 
 
 @on(PLAIN)
+def a_write_is_not_sent_again_if_the_deadline_would_cut_off_its_refusal(t: Trial) -> None:
+    def refuse_slowly(exchange: Exchange) -> None:
+        time.sleep(7.5)
+        NO_LEADER(exchange)
+
+    with raises("Unavailable", problem="no-leader"):
+        t.connect(t.gateway(then=refuse_slowly)).incr(t.key, timeout=15)
+
+
+@on(PLAIN)
 def a_read_ends_at_its_deadline(t: Trial) -> None:
     def trickle(exchange: Exchange) -> None:
         while exchange.wfile.write(b"x"):
