@@ -152,6 +152,11 @@ struct ary_cluster_state {
 /* Fills OUT with the state of the cluster, as this node sees it. Threads: any. */
 void ary_cluster_describe(struct ary_cluster *cluster, struct ary_cluster_state *out);
 
+/* Whether this node has been cut off from new writes for much longer than an election takes: it
+ * has no leader, or it lags because its disk is full or hangs. A node that only catches up slowly
+ * is not cut off. Threads: any. */
+bool ary_cluster_is_cut_off(struct ary_cluster *cluster);
+
 /* Whether the disk of the node that has reported STATE is full. */
 bool ary_cluster_has_full_disk(const struct ary_cluster_state *state);
 

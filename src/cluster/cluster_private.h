@@ -57,6 +57,7 @@ struct ary_view {
 	uint64_t term;
 	uint64_t leader; /* the leader's member id; 0: no leader is known */
 	bool is_leader;	 /* this node is the leader, and has applied all entries of earlier terms */
+	uint64_t led_ms; /* without a leader: when this node lost it */
 	/* The next three arrays are indexed by peer. */
 	uint64_t ids[ARY_PEERS_MAX];	    /* member ids; 0: that peer is no member */
 	uint64_t match_seqs[ARY_PEERS_MAX]; /* match indexes, as far as known */

@@ -14,6 +14,9 @@ enum {
 	BROADCAST_MS = 200,
 	/* A write that waits longer than this for a quorum is reported as a stall. */
 	COMMIT_MS_MAX = 2000,
+	/* A node counts as cut off after this many election timeouts. */
+	CUT_OFF_ELECTIONS = 10,
+	CUT_OFF_MS_MIN = 10000,
 };
 
 /* The leader's progress report is a list of number pairs that begin with a member id. A pair that
@@ -428,6 +431,29 @@ void ary_cluster_describe(struct ary_cluster *cluster, struct ary_cluster_state 
 	for (size_t i = 0; i < out->count; i++)
 		out->members[i].is_connected =
 			i == out->self || ary_peers_is_connected(cluster->peers, member_peers[i]);
+}
+
+bool ary_cluster_is_cut_off(struct ary_cluster *cluster)
+{
+	const struct ary_view *view = &cluster->view;
+	uint64_t limit_ms =
+		ary_max_u64(CUT_OFF_ELECTIONS * atomic_load(&cluster->election_ms), CUT_OFF_MS_MIN);
+	struct ary_store *store = ary_cluster_enter(cluster);
+
+	if (store == NULL)
+		return false;
+	uint64_t seq = ary_visibility_seq(store);
+	bool is_hung = ary_store_is_hung(store);
+	ary_cluster_leave(cluster);
+	ary_mutex_lock(&cluster->lock);
+	uint64_t now_ms = ary_cluster_now_ms(cluster);
+	uint64_t cut_off_ms = 0;
+	if (view->leader == 0)
+		cut_off_ms = now_ms - view->led_ms;
+	else if (is_hung || (view->full >> cluster->options.peers.self & 1) != 0)
+		cut_off_ms = lag_ms(&cluster->progress, seq, now_ms);
+	ary_mutex_unlock(&cluster->lock);
+	return cut_off_ms >= limit_ms;
 }
 
 bool ary_cluster_has_full_disk(const struct ary_cluster_state *state)

@@ -174,6 +174,7 @@ void ary_cluster_publish(struct ary_cluster *cluster)
 	fill_members(cluster, &view);
 	ary_mutex_lock(&cluster->lock);
 	const struct ary_view before = cluster->view;
+	view.led_ms = before.leader != 0 ? ary_cluster_now_ms(cluster) : before.led_ms;
 	cluster->view = view;
 	cluster->elections += view.leader != before.leader && view.leader != 0;
 	ary_cond_broadcast(&cluster->changed);

@@ -77,6 +77,7 @@ enum ary_step ary_consistency_check(struct ary_api *api, struct ary_call *call)
 		return ARY_STEP_GO_ON;
 	/* Bypass the reply cache: a cached reply would have an outdated Aryavarth-Seq. */
 	call->find_cached = NULL;
+	call->changes.cluster = is_stale ? NULL : api->cluster;
 	call->awaits_read_index = reads_first ? !is_stale || is_ahead(api, call)
 					      : ary_pin_is_needed(api, call);
 	/* `is_brief` tells the http layer to expect a short wait, as for a commit. A ReadIndex

@@ -221,6 +221,9 @@ struct ary_changes {
 	bool is_sse;		 /* the client wants Server-Sent Events */
 	uint64_t wait_ms;	 /* long poll: how long to wait for a change after `after` */
 	struct ary_grant *grant; /* limits the keys that the client may read; NULL: all */
+	/* The stream ends once this node is cut off from this cluster (borrowed). NULL for a single
+	 * server, and for a stale read. */
+	struct ary_cluster *cluster;
 };
 
 /* A deadline in the past, for a long poll whose client has left, or whose server shuts down. */

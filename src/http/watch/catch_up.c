@@ -8,6 +8,7 @@
 #include "base/diag.h"
 #include "base/memory/memory.h"
 #include "base/number.h"
+#include "cluster/cluster.h"
 #include "env/env.h"
 #include "http/watch/watchers_private.h"
 #include "store/core/read_pool.h"
@@ -118,9 +119,16 @@ static void heartbeat(struct ary_watchers *watchers, struct ary_watcher *watcher
 		expect_heartbeat(watchers, watcher, watchers->now_ms);
 }
 
-/* Ends a long poll that timed out without a change, with a Mark that tells the client that it is up
- * to date. If changes for WATCHER are collected but not sent yet, that Mark would be wrong, so this
- * tries again shortly instead. */
+/* Whether WATCHER should resume at another node. Heartbeats would keep its client here, where no
+ * change arrives. */
+static bool is_cut_off(const struct ary_watcher *watcher)
+{
+	return watcher->cluster != NULL && ary_cluster_is_cut_off(watcher->cluster);
+}
+
+/* Ends a long poll that timed out without a change, or a watch on a node that is cut off, with a
+ * Mark to resume from. If changes for WATCHER are collected but not sent yet, that Mark would be
+ * wrong, so this tries again shortly instead. */
 static void give_up_waiting(struct ary_watchers *watchers, struct ary_watcher *watcher)
 {
 	if (watcher->topic->has_changed) {
@@ -135,7 +143,7 @@ void ary_watcher_on_timer(struct ary_watchers *watchers, struct ary_watcher *wat
 {
 	switch (watcher->state) {
 	case ARY_WATCHER_SYNCED:
-		if (watcher->until_ms > 0)
+		if (watcher->until_ms > 0 || is_cut_off(watcher))
 			give_up_waiting(watchers, watcher);
 		else if (!ary_watcher_shed(watchers, watcher))
 			heartbeat(watchers, watcher);

@@ -160,6 +160,7 @@ static struct ary_watcher *create_watcher(struct ary_watchers *watchers,
 	}
 	watcher->fd = subscription->fd;
 	watcher->seq = changes->after;
+	watcher->cluster = changes->cluster;
 	watcher->follows = changes->follows;
 	watchers->follow_count += watcher->follows;
 	watcher->until_ms = changes->wait_ms > 0 ? watchers->now_ms + changes->wait_ms : 0;

@@ -60,7 +60,8 @@ struct ary_watcher {
 	struct ary_sender sender;
 	struct ary_tracked_socket tracked; /* of `fd` */
 	struct ary_topic *topic;
-	struct ary_feed *feed; /* for catching up; NULL: the client is up to date at `seq` */
+	struct ary_cluster *cluster; /* see struct ary_changes */
+	struct ary_feed *feed;	     /* for catching up; NULL: the client is up to date at `seq` */
 	/* The cold read that is using `feed` on a reader thread, or NULL. The watchers thread must
 	 * not touch `feed` meanwhile. */
 	struct ary_fetch *fetch;

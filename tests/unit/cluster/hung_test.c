@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a node whose commit thread waits for the disk does not claim a leadership that it has
- * lost, lets its reads time out, and does not pile up Raft's messages. */
+ * lost, lets its reads time out, and does not pile up Raft's messages. A node counts as cut off
+ * only after a long time without a leader, or without a working disk. */
 /* Tier: tsan */
 #include "base/alloc.h"
 #include "cluster/cluster_private.h"
@@ -103,4 +104,32 @@ TEST(reads_time_out)
 	fault_env_pass_time(test.faults, UINT64_C(5000000000));
 	ary_cluster_replicator.hung(cluster);
 	assert_int_equal(read.status, ARY_NOT_LEADER);
+}
+
+static bool is_cut_off_after(uint64_t seconds)
+{
+	fault_env_pass_time(test.faults, seconds * UINT64_C(1000000000));
+	return ary_cluster_is_cut_off(cluster);
+}
+
+TEST(a_node_is_cut_off_after_ten_election_timeouts_without_a_leader)
+{
+	atomic_store(&cluster->election_ms, 60000);
+	assert_false(is_cut_off_after(1000));
+	cluster->view = (struct ary_view){.led_ms = ary_cluster_now_ms(cluster)};
+	assert_false(is_cut_off_after(500));
+	assert_true(is_cut_off_after(100));
+}
+
+TEST(a_node_that_lags_is_cut_off_only_if_its_disk_is_full_or_hangs)
+{
+	cluster->view.full = 1;
+	assert_false(is_cut_off_after(100));
+	cluster->progress.goal_seq = 1000;
+	cluster->progress.goal_ms = ary_cluster_now_ms(cluster);
+	assert_true(is_cut_off_after(100));
+	cluster->view.full = 0;
+	assert_false(is_cut_off_after(0));
+	hang();
+	assert_true(is_cut_off_after(0));
 }
