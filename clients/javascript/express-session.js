@@ -82,10 +82,11 @@ export class AryavarthStore extends session.Store {
    * @param {string} key @param {string} json @param {number} ttl
    */
   async #save(key, json, ttl) {
-    for (let tries = 0; tries < CAS_TRIES; tries++) {
+    for (let tries = 0, ifSeq; tries < CAS_TRIES; tries++) {
       try {
         const entry = await this.#client.entry(key, {as: 'bytes'})
-        const ifSeq = entry?.seq ?? await this.#client.set(key, '', PLACEHOLDER)
+        if (ifSeq && !entry) return // A logout has come since the last try.
+        ifSeq = entry?.seq ?? await this.#client.set(key, '', PLACEHOLDER)
         return await this.#client.set(key, json, {type: WRITE.type, ttl, ifSeq})
       } catch (error) {
         if (!(error instanceof PreconditionFailed || error instanceof OutcomeUnknown)) throw error

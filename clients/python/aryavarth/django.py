@@ -110,8 +110,11 @@ class AryavarthCache(BaseCache):  # type: ignore[misc]
     def _replace(self, name: str, stored: Any, ttl: float | str) -> bool:
         """Fencing: a frozen node can apply a write much later, even after a logout. So the write
         names the revision that it replaces. Returns False if rivals keep winning."""
+        entry = None
         for _ in range(_CAS_TRIES):
-            entry = self._client.entry(name)
+            previous, entry = entry, self._client.entry(name)
+            if previous and not entry:
+                return True  # A logout has come since the last try.
             with contextlib.suppress(PreconditionFailed, OutcomeUnknown):
                 self._client.set(name, stored, ttl=ttl, if_seq=entry.seq if entry else 0)
                 return True

@@ -154,6 +154,16 @@ class Cache(unittest.TestCase):
                 kv.set(*write.args, **write.kwargs)
         self.assertEqual(cache.get(SESSION), {})
 
+    def test_a_save_is_not_repeated_after_a_logout(self) -> None:
+        def lose(*args, **options):
+            cache.delete(SESSION)
+            raise aryavarth.OutcomeUnknown("lost")
+
+        cache.set(SESSION, {"user": 1})
+        with mock.patch.object(cache._client, "set", side_effect=lose) as write:
+            cache.set(SESSION, {"user": 2})
+        write.assert_called_once()
+
     def test_the_backends_of_all_threads_share_a_client(self) -> None:
         cache.close()
         with ThreadPoolExecutor(1) as pool:

@@ -102,6 +102,19 @@ test('saves that a frozen node applies late undo no later save and no logout', a
   assert.deepEqual(Object.keys(await store.all()), [])
 })
 
+test('a logout during a save with a lost response is not undone by its retry', async () => {
+  await sessions().set('left', {user: 1})
+  let isLost = false
+  const client = connect({fetch: async (url, request) => {
+    if (!request.method || isLost) return fetch(url, request)
+    isLost = true
+    await sessions().destroy('left')
+    throw new Error('lost')
+  }})
+  await sessions({client}).set('left', {user: 2})
+  assert.equal(await sessions().get('left'), null)
+})
+
 test('touches do not starve a save', async () => {
   const client = connect({fetch: async (url, request) => {
     await sessions().touch('busy', {})
