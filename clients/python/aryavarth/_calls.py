@@ -23,6 +23,7 @@ from ._types import Change, Check, Delete, Entry, Format, Meta, Set, Ttl, Versio
 from ._values import BYTES, check_format, encode, format_of
 
 PAGE_KEYS = 1000
+UPLOAD_STALL_SECONDS = 120  # the buffers of a slow link hide progress for long
 BACKOFF_SECONDS_MIN, BACKOFF_SECONDS_MAX = 0.005, 0.25
 JITTER = random.SystemRandom()  # leaves the program's seeded generator alone
 
@@ -88,8 +89,8 @@ class Calls:
         """Stores a binary file or chunks of bytes. `timeout` limits the time without progress."""
         path = key_target(key, ttl=ttl_parameter(ttl))
         headers = value_headers(type or BYTES, meta) | condition(if_seq, if_absent)
-        reply = await upload(self._cluster, path, headers, source, self._cluster.timeout(timeout))
-        return reply.seq()
+        stall = self._cluster.timeout(timeout, UPLOAD_STALL_SECONDS)
+        return (await upload(self._cluster, path, headers, source, stall)).seq()
 
     async def add(self, prefix: str, value: Any, *, ttl: Ttl | None = None,
                   meta: Meta | None = None, type: str | None = None,

@@ -41,10 +41,10 @@ class Client:
 
     `servers` has the addresses of a cluster's nodes, as a list or with commas. `ca` is the file of
     a private CA, or an SSLContext. The defaults are ARYAVARTH_SERVER, ARYAVARTH_TOKEN and
-    ARYAVARTH_TLS_CA. `timeout` is the deadline of each call, in seconds."""
+    ARYAVARTH_TLS_CA. `timeout` is the deadline of each call, by default 10 seconds."""
 
     def __init__(self, servers: Servers | None = None, *, token: str | None = None,
-                 timeout: float = 10, ca: Ca | None = None) -> None:
+                 timeout: float | None = None, ca: Ca | None = None) -> None:
         self._cluster = Cluster(Threads(), BlockingConnection, servers, token, timeout, ca)
         self._calls = Calls(self._cluster)
 
@@ -184,7 +184,7 @@ class AsyncClient(Calls):
     """A client for asyncio, with the arguments of Client. A cancelled write may take effect."""
 
     def __init__(self, servers: Servers | None = None, *, token: str | None = None,
-                 timeout: float = 10, ca: Ca | None = None) -> None:
+                 timeout: float | None = None, ca: Ca | None = None) -> None:
         self._tasks = Tasks()
         super().__init__(Cluster(self._tasks, AsyncConnection, servers, token, timeout, ca))
 

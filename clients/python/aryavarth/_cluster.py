@@ -75,18 +75,19 @@ class Cluster:
     """Threads share it by atomic list operations, as a lock might stay locked after a fork."""
 
     def __init__(self, runtime: Runtime, connection_class: type[Connection],
-                 servers: Servers | None, token: str | None, timeout: float, ca: Ca | None) -> None:
+                 servers: Servers | None, token: str | None, timeout: float | None,
+                 ca: Ca | None) -> None:
         self.runtime = runtime
         self.addresses = parse_addresses(servers, token)
         self.is_closed = False
-        self._timeout = seconds("timeout", timeout)
+        self._timeout = None if timeout is None else seconds("timeout", timeout)
         self._ca = ca or os.getenv("ARYAVARTH_TLS_CA")
         self._connection_class = connection_class
         self._idle: dict[Address, list[Connection]] = {each: [] for each in self.addresses}
         self._connections: WeakValueDictionary[int, Connection] = WeakValueDictionary()
 
-    def timeout(self, timeout: float | None) -> float:
-        return self._timeout if timeout is None else seconds("timeout", timeout)
+    def timeout(self, timeout: float | None, default: float = 10) -> float:
+        return (self._timeout or default) if timeout is None else seconds("timeout", timeout)
 
     def deadline(self, timeout: float | None) -> float:
         return now() + self.timeout(timeout)
@@ -196,7 +197,7 @@ class Cluster:
                 with suppress(RuntimeError):  # Python 3.12 starts no thread in an atexit handler
                     job = connection.start(work)
             if deadline is None or job is None:
-                return await work()
+                return await self._run_directly(connection, work, silence)
             await self._await(job, connection, deadline, silence, stall)
             if connection.is_closed:
                 raise ConnectionAbortedError("the client is closed")
@@ -209,6 +210,24 @@ class Cluster:
             reason = re.split(r":? (bytearray\(|b['\"])", str(error))[0] or type(error).__name__
         # Without a context, because httpx's errors may refer to the request, with its token.
         raise Unavailable(f"{connection.address.base}: {reason}")
+
+    async def _run_directly(self, connection: Connection, work: Callable[[], Awaitable[T]],
+                            silence: float) -> T:
+        async def close_if_frozen() -> None:
+            while not await done.wait(silence):
+                last = connection.progress_at
+                if (now() - last >= silence and await self._is_frozen(connection.address)
+                        and not await done.wait(0) and connection.progress_at == last):
+                    connection.close()
+
+        done = self.runtime.flag()
+        try:
+            if len(self.addresses) > 1 and silence < math.inf:
+                with suppress(RuntimeError):  # as in `supervise`
+                    Job(self.runtime, close_if_frozen)
+            return await work()
+        finally:
+            done.set()
 
     async def _await(self, job: Job[T], connection: Connection, deadline: float, silence: float,
                      stall: float) -> None:

@@ -43,7 +43,7 @@ class Connection(ABC):
         self.owner = runtime.owner()
         self.address = address
         self.has_sent = False  # the server may have got the current request
-        self.progress_at = -math.inf  # of the current response
+        self.progress_at = -math.inf  # of the current upload or response
         self.is_closed = False
         self._has_replied = False  # on the current socket
         self._job: Job[Any] | None = None
@@ -115,6 +115,7 @@ class Connection(ABC):
                         raise ConnectionResetError("the server has ended the upload")
                     data += more
                 raise _Refused(reply)
+            self.progress_at = now()
             yield chunk
 
     def _build(self, request: Request, body: bytes | Iterator[bytes] | AsyncIterator[bytes],

@@ -8,7 +8,7 @@ from typing import Any
 from gateway import Exchange, after, cut, drop, forward, freeze, hang, lose_reply, problem, reply
 from nodes import next_address
 from remote import SECRET, Driver, Raised, Remote, check_secrecy
-from trial import PLAIN, TIMEOUT, Trial, column, on, raises, same
+from trial import PLAIN, TIMEOUT, Trial, column, on, raises, same, source
 
 NO_LEADER = problem(503, "no-leader")
 # After each of these, a write may have been stored.
@@ -214,6 +214,12 @@ def a_node_that_freezes_leaves_one_write_unknown(t: Trial) -> None:
     with raises("OutcomeUnknown"):
         kv.incr(t.key)
     same([kv.incr(t.key), len(frozen.requests)], [1, 1])
+
+
+@on(PLAIN)
+def a_node_that_freezes_ends_an_upload(t: Trial) -> None:
+    with raises("OutcomeUnknown"):
+        t.connect(t.gateway(freeze), *t.nodes, timeout=ENDLESS).set_stream(t.key, source(b"a"))
 
 
 @on(PLAIN)
