@@ -142,7 +142,8 @@ export class Attempt {
         const left = (isLong ? last + timeout + idle : deadline) - now()
         if (left <= 0) return fail(() => this.#node.fail('no response within the timeout'))
         const untilPing = Math.max(last, this.#node.heardAt) + silence - now()
-        timer = setTimeout(check, 1000 * Math.min(left, untilPing > 0 ? untilPing : silence))
+        const seconds = Math.min(left, untilPing > 0 ? untilPing : silence)
+        timer = setTimeout(check, Math.ceil(1000 * seconds))
         if (untilPing > 0) return
         this.#node.isFrozen().then(isFrozen => {
           if (isFrozen && progressAt() === last) fail(() => this.#node.fail('the node is frozen'))

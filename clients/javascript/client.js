@@ -24,6 +24,7 @@ export {
 
 const CALL = ['timeout', 'signal']
 const READ = ['as', ...CALL]
+const GET = ['at', ...READ]
 const WRITE = ['ttl', 'meta', 'type', ...CALL]
 const PAGE_KEYS = 1000
 
@@ -272,7 +273,7 @@ class Client {
    * @param {{isStreamed?: boolean, isLong?: boolean}} [mode]
    */
   async #read(key, options, mode) {
-    checkOptions(options, ['at', ...READ])
+    checkOptions(options, GET)
     const at = typeof options.at === 'object' ? options.at.toISOString() : options.at
     const request = {path: pathOf(key, {at}), mayBeMissing: true, ...mode}
     const reply = await this.#failover.send(request, options)

@@ -47,11 +47,12 @@ export class Node {
    * @param {{method?: string, headers?: object, body?: unknown, signal: AbortSignal}} request
    * @returns {Promise<Response>}
    */
-  async fetch(path, {method, headers, body, signal}) {
+  fetch(path, {method, headers, body, signal}) {
     // With any other `redirect` or `window`, fetch keeps a copy of the whole body.
+    // Without `cache`, the fetch of a framework may answer from its own cache.
     /** @type {any} */
     const init = {method, headers: {...this.#headers, ...headers}, body, signal,
-      redirect: 'error', window: null, duplex: 'half', cache: 'no-store'}
+      redirect: 'error', window: null, duplex: 'half', cache: 'no-cache'}
     return (this.#fetch ?? fetch)(this.url + path, init)
   }
 

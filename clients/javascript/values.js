@@ -97,6 +97,7 @@ export function decode(bytes, type, as) {
 
 /** @param {Uint8Array[]} chunks */
 export function concat(chunks) {
+  if (chunks.length === 1 && chunks[0].length === chunks[0].buffer.byteLength) return chunks[0]
   const bytes = new Uint8Array(chunks.reduce((size, chunk) => size + chunk.length, 0))
   let offset = 0
   for (const chunk of chunks) {
