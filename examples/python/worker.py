@@ -33,7 +33,7 @@ def run(queue: str, name: str, ttl: int) -> None:
         try:
             work(json.loads(job.value), lease.lost)
         except Exception as error:
-            print(f"{job.key} has failed: {error!r}", file=sys.stderr)
+            print(f"{job.key} has failed: {type(error).__name__}: {error}", file=sys.stderr)
             if lease.held:
                 kv.set(f"{queue}/failed/{name}", job.value, type=job.type, ttl="none")
         if lease.held:
