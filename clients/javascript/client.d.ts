@@ -73,6 +73,7 @@ export interface RepeatOptions extends CallOptions {
 
 export interface SetOptions extends Attributes, Condition, CallOptions {
   ifAbsent?: boolean
+  ifExists?: boolean
 }
 
 export interface IncrOptions extends CallOptions {

@@ -98,7 +98,7 @@ class Client {
 
   /** @type {Calls['set']} */
   async set(key, value, options = {}) {
-    checkOptions(options, ['ifSeq', 'ifAbsent', 'idempotent', ...WRITE])
+    checkOptions(options, ['ifSeq', 'ifAbsent', 'ifExists', 'idempotent', ...WRITE])
     const {body, type} = encode(value)
     const path = pathOf(key, {ttl: ttlOf(options.ttl)})
     const headers = headersOf(options, type)
@@ -109,7 +109,7 @@ class Client {
   async setStream(key, source, options = {}) {
     const upload = new Upload(source)
     try {
-      checkOptions(options, ['ifSeq', 'ifAbsent', ...WRITE])
+      checkOptions(options, ['ifSeq', 'ifAbsent', 'ifExists', ...WRITE])
       const path = pathOf(key, {ttl: ttlOf(options.ttl)})
       const headers = headersOf(options, (source instanceof Blob && source.type) || BYTES_TYPE)
       const request = {method: 'PUT', path, headers, upload, isLong: true}

@@ -82,7 +82,8 @@ export class AryavarthStore extends session.Store {
    * @param {string} key @param {string} json @param {number} ttl
    */
   async #save(key, json, ttl) {
-    for (let tries = 0, ifSeq; tries < CAS_TRIES; tries++) {
+    let ifSeq = 0
+    for (let tries = 0; tries < CAS_TRIES; tries++) {
       try {
         const entry = await this.#client.entry(key, {as: 'bytes'})
         if (ifSeq && !entry) return // A logout has come since the last try.
@@ -93,7 +94,9 @@ export class AryavarthStore extends session.Store {
       }
     }
     // The other requests of a busy session must not starve this one.
-    return this.#client.set(key, json, {...WRITE, ttl})
+    return this.#client.set(key, json, {...WRITE, ttl, ifExists: true}).catch(error => {
+      if (!(ifSeq && error instanceof PreconditionFailed)) throw error
+    })
   }
 
   /** @param {string} id @param {SessionData} data @param {Callback<void>} [callback] */

@@ -51,13 +51,14 @@ export function ttlOf(ttl) {
  * @param {import('./client.js').SetOptions} options
  * @param {string} [defaultType]
  */
-export function headersOf({type, meta = {}, ifSeq, ifAbsent}, defaultType) {
+export function headersOf({type, meta = {}, ifSeq, ifAbsent, ifExists}, defaultType) {
   const headers = new Headers()
   type ??= defaultType
   if (type) headers.set('content-type', type)
-  if (ifSeq && ifAbsent) throw new TypeError('ifSeq and ifAbsent exclude each other')
-  if (ifSeq) headers.set('if-match', `"${ifSeq}"`)
+  if (ifSeq || ifExists) headers.set('if-match', ifSeq ? `"${ifSeq}"` : '*')
   if (ifSeq === 0 || ifAbsent) headers.set('if-none-match', '*')
+  if (headers.has('if-match') && headers.has('if-none-match'))
+    throw new TypeError('the conditions contradict each other')
   for (const [name, text] of Object.entries(meta)) {
     if (typeof text !== 'string' || /[^ -~]|^ | $/.test(text))
       throw new TypeError(`the metadata ${name} must be printable ASCII without spaces at its ends`)

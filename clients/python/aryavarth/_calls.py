@@ -74,21 +74,22 @@ class Calls:
 
     async def set(self, key: str, value: Any, *, ttl: Ttl | None = None, meta: Meta | None = None,
                   type: str | None = None, if_seq: int | None = None, if_absent: bool = False,
-                  idempotent: bool = False, timeout: float | None = None) -> int:
+                  if_exists: bool = False, idempotent: bool = False,
+                  timeout: float | None = None) -> int:
         """Stores a str as text, bytes as they are, and the rest as JSON. Returns the revision.
         `idempotent` allows sending the write again after a lost response."""
-        request = put_request(Set(key, value, ttl=ttl, meta=meta, type=type, if_seq=if_seq),
-                              if_absent)
+        request = put_request(Set(key, value, ttl=ttl, meta=meta, type=type))
+        request.headers |= condition(if_seq, if_absent, if_exists)
         request.idempotent = idempotent
         return (await self._send(request, timeout)).seq()
 
     async def set_stream(self, key: str, source: Source, *, ttl: Ttl | None = None,
                          meta: Meta | None = None, type: str | None = None,
                          if_seq: int | None = None, if_absent: bool = False,
-                         timeout: float | None = None) -> int:
+                         if_exists: bool = False, timeout: float | None = None) -> int:
         """Stores a binary file or chunks of bytes. `timeout` limits the time without progress."""
         path = key_target(key, ttl=ttl_parameter(ttl))
-        headers = value_headers(type or BYTES, meta) | condition(if_seq, if_absent)
+        headers = value_headers(type or BYTES, meta) | condition(if_seq, if_absent, if_exists)
         stall = self._cluster.timeout(timeout, UPLOAD_STALL_SECONDS)
         return (await upload(self._cluster, path, headers, source, stall)).seq()
 

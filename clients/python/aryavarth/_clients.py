@@ -68,18 +68,22 @@ class Client:
 
     def set(self, key: str, value: Any, *, ttl: Ttl | None = None, meta: Meta | None = None,
             type: str | None = None, if_seq: int | None = None, if_absent: bool = False,
-            idempotent: bool = False, timeout: float | None = None) -> int:
+            if_exists: bool = False, idempotent: bool = False,
+            timeout: float | None = None) -> int:
         """Stores a str as text, bytes as they are, and the rest as JSON. Returns the revision.
         `idempotent` allows sending the write again after a lost response."""
         return finish(self._calls.set(key, value, ttl=ttl, meta=meta, type=type, if_seq=if_seq,
-                                      if_absent=if_absent, idempotent=idempotent, timeout=timeout))
+                                      if_absent=if_absent, if_exists=if_exists,
+                                      idempotent=idempotent, timeout=timeout))
 
     def set_stream(self, key: str, source: Source, *, ttl: Ttl | None = None,
                    meta: Meta | None = None, type: str | None = None, if_seq: int | None = None,
-                   if_absent: bool = False, timeout: float | None = None) -> int:
+                   if_absent: bool = False, if_exists: bool = False,
+                   timeout: float | None = None) -> int:
         """Stores a binary file or chunks of bytes. `timeout` limits the time without progress."""
         return finish(self._calls.set_stream(key, source, ttl=ttl, meta=meta, type=type,
-                                             if_seq=if_seq, if_absent=if_absent, timeout=timeout))
+                                             if_seq=if_seq, if_absent=if_absent,
+                                             if_exists=if_exists, timeout=timeout))
 
     def add(self, prefix: str, value: Any, *, ttl: Ttl | None = None, meta: Meta | None = None,
             type: str | None = None, timeout: float | None = None) -> str:

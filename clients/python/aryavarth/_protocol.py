@@ -100,12 +100,16 @@ def at_parameter(at: When | None) -> int | str | None:
     return at.astimezone(timezone.utc).isoformat(timespec="milliseconds")
 
 
-def condition(if_seq: int | None, if_absent: bool = False) -> dict[str, str]:
-    if if_seq is not None and integer("if_seq", if_seq, 0) > 0:
-        if if_absent:
-            raise TypeError("if_seq and if_absent contradict each other")
-        return {"if-match": f'"{if_seq}"'}
-    return {"if-none-match": "*"} if if_absent or if_seq == 0 else {}
+def condition(if_seq: int | None, if_absent: bool = False,
+              if_exists: bool = False) -> dict[str, str]:
+    headers = {}
+    if (if_seq is not None and integer("if_seq", if_seq, 0) > 0) or if_exists:
+        headers["if-match"] = f'"{if_seq}"' if if_seq else "*"
+    if if_absent or if_seq == 0:
+        headers["if-none-match"] = "*"
+    if len(headers) > 1:
+        raise TypeError("the conditions contradict each other")
+    return headers
 
 
 def value_headers(type: str, meta: Meta | None) -> dict[str, str]:
@@ -118,9 +122,9 @@ def value_headers(type: str, meta: Meta | None) -> dict[str, str]:
     return headers
 
 
-def put_request(change: Set, if_absent: bool = False, **query: object) -> Request:
+def put_request(change: Set, **query: object) -> Request:
     body, type = encode(change.value)
-    headers = value_headers(change.type or type, change.meta) | condition(change.if_seq, if_absent)
+    headers = value_headers(change.type or type, change.meta) | condition(change.if_seq)
     return Request("PUT", key_target(change.key, ttl=ttl_parameter(change.ttl), **query),
                    headers, body)
 

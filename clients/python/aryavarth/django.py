@@ -104,21 +104,29 @@ class AryavarthCache(BaseCache):  # type: ignore[misc]
         name, stored, ttl = self._key(key, version), _dump(value), self._ttl(timeout)
         if not ttl:
             self.delete(key, version)
-        elif not (_is_session(key) and self._replace(name, stored, ttl)):
+        elif _is_session(key):
+            self._save_session(name, stored, ttl)
+        else:
             self._client.set(name, stored, ttl=ttl, idempotent=True)
 
-    def _replace(self, name: str, stored: Any, ttl: float | str) -> bool:
+    def _save_session(self, name: str, stored: Any, ttl: float | str) -> None:
         """Fencing: a frozen node can apply a write much later, even after a logout. So the write
-        names the revision that it replaces. Returns False if rivals keep winning."""
-        entry = None
+        names the revision that it replaces, if need be of a placeholder that reads as missing."""
+        client, seq = self._client, 0
         for _ in range(_CAS_TRIES):
-            previous, entry = entry, self._client.entry(name)
-            if previous and not entry:
-                return True  # A logout has come since the last try.
+            entry = client.entry(name)
+            if seq and not entry:
+                return  # A logout has come since the last try.
             with contextlib.suppress(PreconditionFailed, OutcomeUnknown):
-                self._client.set(name, stored, ttl=ttl, if_seq=entry.seq if entry else 0)
-                return True
-        return False
+                seq = entry.seq if entry else client.set(name, None, ttl=60, if_absent=True)
+                client.set(name, stored, ttl=ttl, if_seq=seq)
+                return
+        # The other requests of a busy session must not starve this one.
+        try:
+            client.set(name, stored, ttl=ttl, if_exists=True, idempotent=True)
+        except PreconditionFailed:
+            if not seq:
+                raise
 
     def add(self, key: object, value: object, timeout: float | None = DEFAULT_TIMEOUT,
             version: int | None = None) -> bool:

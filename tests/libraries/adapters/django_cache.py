@@ -154,6 +154,21 @@ class Cache(unittest.TestCase):
                 kv.set(*write.args, **write.kwargs)
         self.assertEqual(cache.get(SESSION), {})
 
+    def test_touches_starve_no_save_and_none_of_its_tries_revives_a_session(self) -> None:
+        def touch_and_set(*args, **options):
+            cache.touch(SESSION)
+            return aryavarth.Client.set(kv, *args, **options)
+
+        cache.delete(SESSION)
+        with mock.patch.object(cache._client, "set", side_effect=touch_and_set) as write:
+            cache.set(SESSION, {"user": 1})
+        self.assertEqual(cache.get(SESSION), {"user": 1})
+        for late in write.call_args_list:
+            cache.delete(SESSION)
+            with contextlib.suppress(aryavarth.PreconditionFailed):
+                kv.set(*late.args, **late.kwargs)
+            self.assertIsNone(cache.get(SESSION))
+
     def test_a_save_is_not_repeated_after_a_logout(self) -> None:
         def lose(*args, **options):
             cache.delete(SESSION)

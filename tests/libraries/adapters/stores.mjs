@@ -115,13 +115,18 @@ test('a logout during a save with a lost response is not undone by its retry', a
   assert.equal(await sessions().get('left'), null)
 })
 
-test('touches do not starve a save', async () => {
+test('touches do not starve a save, and its last try revives nothing', async () => {
+  let replay
   const client = connect({fetch: async (url, request) => {
+    replay = () => fetch(url, {...request, signal: null})
     await sessions().touch('busy', {})
     return fetch(url, request)
   }})
   await sessions({client}).set('busy', {user: 1})
   assert.deepEqual(await sessions().get('busy'), {user: 1})
+  await sessions().destroy('busy')
+  await (await replay()).arrayBuffer()
+  assert.equal(await sessions().get('busy'), null)
 })
 
 test('all, length and clear span shards, and spare the neighbours', async () => {

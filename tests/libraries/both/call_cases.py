@@ -47,7 +47,10 @@ def a_failed_condition_raises_and_changes_nothing(t: Trial) -> None:
     same(t.kv.delete(t.key, if_seq=seq), True)
     with raises("PreconditionFailed"):
         t.kv.set(t.key, 4, if_seq=seq)
+    with raises("PreconditionFailed"):
+        t.kv.set(t.key, 4, if_exists=True)
     t.kv.set(t.key, 5, if_seq=0)
+    t.kv.set(t.key, 6, if_exists=True)
 
 
 @everywhere
