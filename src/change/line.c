@@ -400,6 +400,7 @@ static bool append_line(struct ary_buf *out, const struct ary_change *change)
 	       append_member(out, "key", change->key) &&
 	       (!change->has_if_seq ||
 		ary_buf_printf(out, ",\"if_seq\":%" PRIu64, change->if_seq)) &&
+	       (change->ttl_s == 0 || ary_buf_printf(out, ",\"ttl\":%" PRIu64, change->ttl_s)) &&
 	       (!set || append_attributes(out, &change->attributes)) &&
 	       (!set || append_value(out, change)) && ary_buf_append(out, ary_bytes_of("}\n"));
 }

@@ -12,7 +12,7 @@
 #include "app/client/history_lines.h"
 #include "app/client/local.h"
 #include "app/command.h"
-#include "app/commands/import.h"
+#include "app/import/import.h"
 #include "app/options/console.h"
 #include "app/shards/fan_out.h"
 #include "base/number.h"

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "app/commands/import.h"
+#include "app/import/import.h"
 #include "base/number.h"
 #include "change/restoring.h"
 

@@ -6,7 +6,7 @@
 #define ARY_APP_RESTORE_REPLAY_H
 
 #include "app/backup/restore_point.h"
-#include "app/commands/import.h"
+#include "app/import/import.h"
 #include "app/restore/flag.h"
 #include "app/restore/locks.h"
 

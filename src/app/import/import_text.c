@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "app/commands/import_text.h"
+#include "app/import/import_text.h"
 
 #include <stdlib.h>
 #include <string.h>

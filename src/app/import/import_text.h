@@ -4,8 +4,8 @@
  * numbers do not change.
  *
  * Threads: one. Limits: none. */
-#ifndef ARY_APP_COMMANDS_IMPORT_TEXT_H
-#define ARY_APP_COMMANDS_IMPORT_TEXT_H
+#ifndef ARY_APP_IMPORT_IMPORT_TEXT_H
+#define ARY_APP_IMPORT_IMPORT_TEXT_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -4,15 +4,15 @@
  * input's seqs may be lower than those before (store/import/importer.h).
  *
  * Threads: one. Limits: none; a line may have any length. */
-#ifndef ARY_APP_COMMANDS_IMPORT_SOURCE_H
-#define ARY_APP_COMMANDS_IMPORT_SOURCE_H
+#ifndef ARY_APP_IMPORT_IMPORT_SOURCE_H
+#define ARY_APP_IMPORT_IMPORT_SOURCE_H
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
 #include "app/client/temp_file.h"
-#include "app/commands/import_text.h"
+#include "app/import/import_text.h"
 #include "app/options/config.h"
 #include "base/bytes.h"
 #include "base/status.h"

@@ -2,12 +2,12 @@
 /* Applies change lines to a directory or to a server, for the commands import, restore and undo.
  *
  * These functions print errors to standard error; callers only pass the exit code on. */
-#ifndef ARY_APP_COMMANDS_IMPORT_H
-#define ARY_APP_COMMANDS_IMPORT_H
+#ifndef ARY_APP_IMPORT_IMPORT_H
+#define ARY_APP_IMPORT_IMPORT_H
 
 #include "app/transfer/endpoint.h"
 #include "app/command.h"
-#include "app/commands/import_source.h"
+#include "app/import/import_source.h"
 #include "app/options/config.h"
 #include "store/import/importer.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "app/commands/import.h"
+#include "app/import/import.h"
 
 #include <inttypes.h>
 

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "app/commands/import.h"
+#include "app/import/import.h"
 #include "app/client/local.h"
 #include "app/client/shard.h"
 #include "app/command.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "app/commands/import_source.h"
+#include "app/import/import_source.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "app/commands/import.h"
+#include "app/import/import.h"
 #include "app/options/console.h"
 #include "app/shards/fan_out.h"
 #include "app/shards/split.h"
