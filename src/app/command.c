@@ -33,10 +33,8 @@ static const struct ary_command *resolve(const char *word)
 static enum ary_exit usage_error(const struct ary_command *command, const char *text)
 {
 	ary_warn("%s: %s", command->name, text);
-	fprintf(stderr,
-		"Usage: aryavarth %s%s%s [OPTION...]\n"
-		"'aryavarth help %s' explains it.\n",
-		command->name, *command->arguments ? " " : "", command->arguments, command->name);
+	ary_help_usage(command, stderr);
+	fprintf(stderr, "'aryavarth help %s' explains it.\n", command->name);
 	return ARY_EXIT_USAGE;
 }
 
@@ -78,7 +76,7 @@ static void format_time(char out[ARY_DIAG_TIME_BYTES])
 static enum ary_exit run(const struct ary_command *command, struct ary_config *config)
 {
 	if (config->help) {
-		ary_help_command(command, stdout);
+		ary_help_command(command, config->help_all, stdout);
 		return ARY_EXIT_OK;
 	}
 	if (config->argument_count < command->arguments_min)

@@ -23,14 +23,20 @@ static inline uint64_t ary_command_now_ms(void)
 /* The exit statuses of the program. Scripts rely on these numbers. */
 enum ary_exit {
 	ARY_EXIT_OK = 0,
-	/* A negative answer:
-	 * - No such key. --if-absent, --if-match: the precondition fails.
-	 * - incr, patch: the value does not allow the change. lock: --wait has passed.
-	 * - health, cluster --check, places: the check has found a problem.
-	 * - serve: stopped by a second signal. salvage: some data is lost. */
-	ARY_EXIT_MISS = 1,
+	ARY_EXIT_MISS = 1,  /* a negative answer, such as a missing key; see `on_miss` */
 	ARY_EXIT_USAGE = 2, /* the command line or the environment is wrong; nothing was done */
 	ARY_EXIT_STORE = 3, /* store, server, disk, input or output failed; see standard error */
+};
+
+/* The headings of `aryavarth help`, in their order. */
+enum ary_command_group {
+	ARY_GROUP_KEYS,
+	ARY_GROUP_PROGRAMS,
+	ARY_GROUP_DATA,
+	ARY_GROUP_SERVER,
+	ARY_GROUP_CLUSTER,
+	ARY_GROUP_ABOUT,
+	ARY_GROUP_COUNT
 };
 
 struct ary_command {
@@ -40,9 +46,18 @@ struct ary_command {
 	const char *choices;   /* valid first arguments, for completion; NULL: any */
 	size_t arguments_min;
 	size_t arguments_max;
+	enum ary_command_group group;
+	/* The words after the name in each usage line, each with a newline; NULL: `arguments`. */
+	const char *usage;
 	const char *help;     /* one-line summary */
 	const char *more;     /* the longer description, in sentences */
-	const char *examples; /* runnable lines, each with a newline; may be NULL */
+	const char *examples; /* runnable lines, each with a newline */
+	/* What the exit statuses 0 to 3 mean. Empty: the command never has the status. NULL: the
+	 * usual meaning, which for `on_miss` is "never". */
+	const char *on_ok;
+	const char *on_miss;
+	const char *on_usage;
+	const char *on_failure;
 	/* Hints shown for too few and for too many arguments; may be NULL. */
 	const char *if_missing;
 	const char *if_too_many;

@@ -1,37 +1,51 @@
 /* SPDX-License-Identifier: MIT */
 #include "app/help.h"
 
+#include <ctype.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "app/command.h"
 #include "app/completion.h"
+#include "base/alloc.h"
 
 /* ---- Help ---- */
 
-enum { HELP_COLUMNS = 78 };
+enum { HELP_COLUMNS = 78, FLAG_COLUMNS = 20, EXIT_COUNT = ARY_EXIT_STORE + 1 };
 
-/* What each exit status means. */
-static const struct {
-	enum ary_exit code;
-	const char *text;
-} exit_rows[] = {
-	{ARY_EXIT_OK, "done"},
-	{ARY_EXIT_MISS,
-	 "a key does not exist; --if-absent, --if-match: the precondition fails; "
-	 "incr, patch: the value does not allow the change; lock: --wait has passed; health: "
-	 "not ready; cluster --check: the cluster is unhealthy, or the server does "
-	 "not respond; places: a prefix has no owner or several, or a shard does "
-	 "not respond or has no placement map; serve: stopped by a second signal; "
-	 "salvage: something is lost, and the rest is in NEW-DIR"},
-	{ARY_EXIT_USAGE, "the command line or the environment is wrong; nothing was done"},
-	{ARY_EXIT_STORE,
-	 "the store is missing, locked, damaged or unreadable, the server refuses or does not "
-	 "answer, a line to be imported is bad, get has left out a value, or the disk, the network "
-	 "or the output failed"},
+static const char *const group_titles[ARY_GROUP_COUNT] = {
+	[ARY_GROUP_KEYS] = "Read and write keys",
+	[ARY_GROUP_PROGRAMS] = "Work with other programs",
+	[ARY_GROUP_DATA] = "Load, save and recover data",
+	[ARY_GROUP_SERVER] = "Run a server",
+	[ARY_GROUP_CLUSTER] = "Replicate and shard",
+	[ARY_GROUP_ABOUT] = "About the program",
 };
 
-enum { EXIT_COUNT = sizeof(exit_rows) / sizeof(exit_rows[0]) };
+/* What each exit status means, unless a command has its own text. */
+static const char *const usual_exits[EXIT_COUNT] = {
+	[ARY_EXIT_OK] = "done",
+	[ARY_EXIT_MISS] = "the answer is no, as for a missing key",
+	[ARY_EXIT_USAGE] = "the command line or the environment is wrong; nothing was done",
+	[ARY_EXIT_STORE] = "the store, the server, the network or the output has failed or refused",
+};
+
+/* Returns what the exit status CODE of COMMAND means. Empty: COMMAND never has that status. */
+static const char *exit_text(const struct ary_command *command, int code)
+{
+	const char *const own[EXIT_COUNT] = {command->on_ok, command->on_miss, command->on_usage,
+					     command->on_failure};
+
+	if (own[code] != NULL)
+		return own[code];
+	return code == ARY_EXIT_MISS ? "" : usual_exits[code];
+}
+
+static const char *usage_of(const struct ary_command *command)
+{
+	return command->usage != NULL ? command->usage : command->arguments;
+}
 
 /* Writes TEXT with word wrap. The current line already has COLUMN characters. Further lines are
  * indented by INDENT. */
@@ -55,13 +69,14 @@ static void wrap(FILE *out, int column, int indent, const char *text)
 	fputc('\n', out);
 }
 
-static void print_exit_rows(FILE *out)
+static void print_exits(FILE *out, const struct ary_command *command)
 {
 	fputs("\nExit status:\n", out);
-	for (size_t i = 0; i < EXIT_COUNT; i++) {
-		int column = fprintf(out, "  %d ", (int)exit_rows[i].code);
-
-		wrap(out, column, column + 1, exit_rows[i].text);
+	for (int code = 0; code < EXIT_COUNT; code++) {
+		if (*exit_text(command, code) == '\0')
+			continue;
+		int column = fprintf(out, "  %d ", code);
+		wrap(out, column, column + 1, exit_text(command, code));
 	}
 }
 
@@ -83,27 +98,106 @@ void ary_help_overview(FILE *out)
 	const struct ary_command *rows = ary_commands(&count);
 
 	fputs("Usage: aryavarth COMMAND [ARGUMENT...] [OPTION...]\n\n"
-	      "A key-value store with an HTTP API, Raft replication and sharding.\n\nCommands:\n",
+	      "A key-value store with an HTTP API, Raft replication and sharding.\n",
 	      out);
-	for (size_t i = 0; i < count; i++) {
-		int width = fprintf(out, "  %s %s", rows[i].name, rows[i].arguments);
-
-		fprintf(out, "%*s%s\n", width < 20 ? 20 - width : 1, "", rows[i].help);
+	for (enum ary_command_group group = 0; group < ARY_GROUP_COUNT; group++) {
+		fprintf(out, "\n%s:\n", group_titles[group]);
+		for (size_t i = 0; i < count; i++)
+			if (rows[i].group == group)
+				fprintf(out, "  %-11s  %s\n", rows[i].name, rows[i].help);
 	}
-	fputs("\nset, get, stat, rm, incr, expire, patch, list, compact, export, import,\n"
-	      "backup, restore, undo and stats work on a directory (--dir DIR) or on a server\n"
-	      "(--server URL). Without either option they use the server that\n"
-	      "ARYAVARTH_SERVER names, or else the directory ./data.\n",
+	print_examples(out,
+		       "aryavarth serve &            # web console: http://127.0.0.1:8080/browse\n"
+		       "export ARYAVARTH_SERVER=http://127.0.0.1:8080\n"
+		       "aryavarth set app/greeting hello\n"
+		       "curl http://127.0.0.1:8080/keys/app/greeting\n"
+		       "aryavarth undo --at 5m --prefix app/         # as it was 5 minutes ago\n");
+	fputs("\nName a server with --server URL or ARYAVARTH_SERVER, and its token with\n"
+	      "--token-file FILE or ARYAVARTH_TOKEN. Without a server, the commands for keys\n"
+	      "and data open the directory ./data, or the one in --dir DIR.\n"
+	      "\n'aryavarth help COMMAND' explains a command. Options may appear anywhere, as\n"
+	      "--option=value or --option value; words after -- are not options.\n",
 	      out);
-	fputs("\n'aryavarth help COMMAND' explains a command and its options. Options may appear\n"
-	      "anywhere, as --option=value or --option value; words after -- are not options.\n"
-	      "Most options can also be set by a variable: --dir by ARYAVARTH_DIR.\n",
-	      out);
-	print_examples(out, "aryavarth set greeting hello\n"
-			    "aryavarth get greeting\n"
-			    "aryavarth serve\n"
-			    "curl http://127.0.0.1:8080/keys/greeting\n");
-	print_exit_rows(out);
+}
+
+void ary_help_usage(const struct ary_command *command, FILE *out)
+{
+	struct ary_bytes rest = ary_bytes_of(usage_of(command));
+	const char *title = "Usage:";
+
+	do {
+		struct ary_bytes line = ary_bytes_cut(rest, '\n', &rest);
+
+		fprintf(out, "%6s aryavarth %s%s%.*s\n", title, command->name,
+			line.size > 0 ? " " : "", (int)line.size, (const char *)line.data);
+		title = "";
+	} while (rest.size > 0);
+}
+
+/* Returns the text of OPTION in the short help of COMMAND. Empty: only --all shows OPTION. */
+static struct ary_bytes short_text(const struct ary_command *command,
+				   const struct ary_option *option)
+{
+	struct ary_bytes text = ary_bytes_of(option->help);
+
+	if (!(option->commands & command->bit) || option->commands & ARY_FOR_TUNING)
+		return ary_bytes_of("");
+	if (strcmp(option->flag, "dir") == 0)
+		return ary_bytes_of("the directory of the store");
+	if (strcmp(option->flag, "server") == 0)
+		return ary_bytes_of(command->bit & ARY_FOR_DATA
+					    ? "use this server instead; or set ARYAVARTH_SERVER"
+					    : "the server to ask; or set ARYAVARTH_SERVER");
+	if (strcmp(option->flag, "token-file") == 0)
+		return ary_bytes_of("send the token in this file; or set ARYAVARTH_TOKEN");
+	/* serve has so many options that each gets only its first clause. */
+	if (command->bit == ARY_FOR_SERVE)
+		text.size = strcspn(option->help, ";");
+	else if (option->commands & (ARY_FOR_DIRECTORY | ARY_FOR_SERVER))
+		text.size = 0;
+	return text;
+}
+
+static void print_short_option(FILE *out, const struct ary_option *option, struct ary_bytes help)
+{
+	const char *fallback = option->fallback;
+	bool has_default = option->kind != ARY_KIND_BOOLEAN && *fallback &&
+			   strcmp(fallback, "0") != 0;
+	size_t size = help.size + strlen(fallback) + sizeof(" (default: )");
+	char *text = ary_alloc(size);
+	int column = fprintf(out, "  --%s%s%s ", option->flag, *option->argument ? " " : "",
+			     option->argument);
+
+	snprintf(text, size, "%.*s (default: %s)", (int)help.size, (const char *)help.data,
+		 fallback);
+	if (!has_default)
+		text[help.size] = '\0';
+	if (column < FLAG_COLUMNS)
+		column += fprintf(out, "%*s", FLAG_COLUMNS - column, "");
+	wrap(out, column, FLAG_COLUMNS + 1, text);
+	free(text);
+}
+
+/* Returns whether COMMAND has further options, which only --all shows. */
+static bool print_short_options(FILE *out, const struct ary_command *command)
+{
+	size_t count;
+	const struct ary_option *options = ary_options(&count);
+	const char *title = "\nOptions:\n";
+	bool has_more = false;
+
+	for (size_t i = 0; i < count; i++) {
+		struct ary_bytes text = short_text(command, &options[i]);
+
+		if (text.size > 0) {
+			fputs(title, out);
+			title = "";
+			print_short_option(out, &options[i], text);
+		} else if (options[i].commands & command->bit) {
+			has_more = true;
+		}
+	}
+	return has_more;
 }
 
 static void print_option(FILE *out, const struct ary_option *option)
@@ -139,17 +233,24 @@ static void print_options(FILE *out, const struct ary_command *command, bool tun
 	}
 }
 
-void ary_help_command(const struct ary_command *command, FILE *out)
+void ary_help_command(const struct ary_command *command, bool with_all, FILE *out)
 {
-	fprintf(out, "Usage: aryavarth %s%s%s [OPTION...]\n\n", command->name,
-		*command->arguments ? " " : "", command->arguments);
-	fprintf(out, "%s\n\n", command->help);
+	bool has_more = false;
+
+	ary_help_usage(command, out);
+	fprintf(out, "\n%c%s.\n\n", toupper((unsigned char)command->help[0]), command->help + 1);
 	wrap(out, 0, 0, command->more);
-	print_options(out, command, false, "\nOptions:\n");
-	print_options(out, command, true, "\nTuning options, rarely needed:\n");
-	if (command->examples != NULL)
-		print_examples(out, command->examples);
-	print_exit_rows(out);
+	print_examples(out, command->examples);
+	if (with_all) {
+		print_options(out, command, false, "\nOptions:\n");
+		print_options(out, command, true, "\nTuning options, rarely needed:\n");
+	} else {
+		has_more = print_short_options(out, command);
+	}
+	print_exits(out, command);
+	if (has_more)
+		fprintf(out, "\n'aryavarth help %s --all' has all options, ranges and variables.\n",
+			command->name);
 }
 
 /* ---- The manual page and the table of options ---- */
@@ -157,13 +258,15 @@ void ary_help_command(const struct ary_command *command, FILE *out)
 /* Writes TEXT so that troff prints each byte as it is. */
 static void roff(FILE *out, const char *text)
 {
-	if (*text == '.' || *text == '\'')
+	if (*text == '.')
 		fputs("\\&", out);
 	for (; *text; text++) {
 		if (*text == '-')
 			fputs("\\-", out);
 		else if (*text == '\\')
 			fputs("\\e", out);
+		else if (*text == '\'')
+			fputs("\\(aq", out);
 		else
 			fputc(*text, out);
 	}
@@ -198,20 +301,42 @@ static void man_head(FILE *out)
 		"directory or on a server. One process at a time has a directory open.");
 }
 
+static void man_command(FILE *out, const struct ary_command *command)
+{
+	fprintf(out, ".TP\n\\fB%s\\fR ", command->name);
+	for (const char *at = usage_of(command); *at; at++) {
+		if (*at != '\n')
+			roff(out, (char[]){*at, '\0'});
+		else if (at[1] != '\0')
+			fprintf(out, "\n.TQ\n\\fB%s\\fR ", command->name);
+	}
+	fprintf(out, "\n%c", toupper((unsigned char)command->help[0]));
+	roff(out, command->help + 1);
+	fputs(".\n", out);
+	roff_line(out, command->more);
+	fputs(".IP\n.nf\n", out);
+	roff(out, command->examples);
+	fputs(".fi\n.IP\nExit status\n", out);
+	for (int code = 0; code < EXIT_COUNT; code++) {
+		if (*exit_text(command, code) == '\0')
+			continue;
+		fprintf(out, "\\fB%d\\fR: ", code);
+		roff(out, exit_text(command, code));
+		fputs(".\n", out);
+	}
+}
+
 static void man_commands(FILE *out)
 {
 	size_t count;
 	const struct ary_command *rows = ary_commands(&count);
 
 	fputs(".SH COMMANDS\n", out);
-	for (size_t i = 0; i < count; i++) {
-		fprintf(out, ".TP\n\\fB%s\\fR %s%s", rows[i].name, *rows[i].arguments ? "\\fI" : "",
-			rows[i].arguments);
-		fputs(*rows[i].arguments ? "\\fR\n" : "\n", out);
-		fputc(rows[i].help[0] - 'a' + 'A', out);
-		roff(out, rows[i].help + 1);
-		fputs(".\n", out);
-		roff_line(out, rows[i].more);
+	for (enum ary_command_group group = 0; group < ARY_GROUP_COUNT; group++) {
+		fprintf(out, ".SS %s\n", group_titles[group]);
+		for (size_t i = 0; i < count; i++)
+			if (rows[i].group == group)
+				man_command(out, &rows[i]);
 	}
 }
 
@@ -271,10 +396,10 @@ static void man_options(FILE *out)
 
 static void man_tail(FILE *out)
 {
-	fputs(".SH EXIT STATUS\n", out);
-	for (size_t i = 0; i < EXIT_COUNT; i++) {
-		fprintf(out, ".TP\n.B %d\n", (int)exit_rows[i].code);
-		roff_line(out, exit_rows[i].text);
+	fputs(".SH EXIT STATUS\nCOMMANDS has the details for each command.\n", out);
+	for (int code = 0; code < EXIT_COUNT; code++) {
+		fprintf(out, ".TP\n.B %d\n", code);
+		roff_line(out, usual_exits[code]);
 	}
 	fputs(".SH ENVIRONMENT\n", out);
 	roff_line(out, "Options that have a variable take its value when they are not given on the "
@@ -379,12 +504,19 @@ enum ary_exit ary_cmd_help(const struct ary_config *config)
 	if (print_for_programs(config))
 		return ARY_EXIT_OK;
 	if (config->argument_count == 0) {
+		size_t count;
+		const struct ary_command *rows = ary_commands(&count);
+
 		ary_help_overview(stdout);
+		for (size_t i = 0; config->help_all && i < count; i++) {
+			putchar('\n');
+			ary_help_command(&rows[i], true, stdout);
+		}
 		return ARY_EXIT_OK;
 	}
 	command = ary_command_find(config->arguments[0]);
 	if (command == NULL)
 		return ary_command_unknown(config->arguments[0]);
-	ary_help_command(command, stdout);
+	ary_help_command(command, config->help_all, stdout);
 	return ARY_EXIT_OK;
 }

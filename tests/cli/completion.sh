@@ -39,8 +39,9 @@ completes '--if-absent --if-match' set --dir data key value --if
 
 expect 0 help --zsh
 cp "$work/out" "$work/_aryavarth"
-for command in $("$aryavarth" help | sed -n '/^Commands:/,/^$/ s/^  \([a-z-]*\) .*/\1/p'); do
-	"$aryavarth" help "$command" | sed -n 's/^  --\([a-z-]*\).*/--\1/p' | sort >"$work/wanted"
+for command in $("$aryavarth" help | sed -n 's/^  \([a-z-]*\)  .*/\1/p'); do
+	"$aryavarth" help "$command" --all | sed -n 's/^  --\([a-z-]*\).*/--\1/p' |
+		sort >"$work/wanted"
 	completions_of "$command" -- | grep -vx -e --help | sort >"$work/bash"
 	sed -n "/^	$command)/,/;;/ s/^[^']*'\(--[a-z-]*\).*/\1/p" "$work/_aryavarth" |
 		sort >"$work/zsh"

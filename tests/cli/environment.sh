@@ -81,7 +81,7 @@ is_ignored PORT 'ARYAVARTH_LISTEN?'
 is_ignored DATA_DIR 'ARYAVARTH_DIR?'
 is_ignored dir 'ARYAVARTH_DIR?'
 is_ignored BECOME_CACHE 'use the flag'
-is_ignored PASSWORD 'help serve'
+is_ignored PASSWORD 'help serve --all'
 are_fine ARYAVARTH_DIR=data ARYAVARTH_TLS_CA=ca ARYAVARTH_TOKNES= ARYAVARTH_SERVER=http://a
 are_fine ARYAVARTH_TOKENS=tokens ARYAVARTH_TOKEN=secret ARYAVARTH_SEED=1 ARYAVARTH_ONE_IN=2
 for service in ARYAVARTH ARYAVARTH_PEER; do

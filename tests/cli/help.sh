@@ -5,35 +5,46 @@
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 
-commands='serve set get rm list compact verify salvage export import watch stats'
-commands="$commands health version help stat incr expire patch backup restore lock"
 expect 0 help
 cp "$work/out" "$work/overview"
+commands=$(sed -n 's/^  \([a-z-]*\)  .*/\1/p' "$work/overview")
+expect 0 help --all
+equals "the commands of the overview" "$(sort <<<"$commands")" \
+	"$(sed -n 's/^Usage: aryavarth \([a-z][a-z-]*\).*/\1/p' "$work/out" | sort)"
+for word in --server ARYAVARTH_SERVER --token-file ARYAVARTH_TOKEN /browse 'undo --at'; do
+	check "the overview tells a new user of $word" grep -q -e "$word" "$work/overview"
+done
 for word in -h --help; do
 	expect 0 $word
 	check "$word is help" cmp -s "$work/overview" "$work/out"
 done
 for command in $commands; do
-	check "help lists $command" grep -q "^  $command " "$work/overview"
 	expect 0 help "$command"
 	check "help $command begins with its usage" \
 		grep -q "^Usage: aryavarth $command" "$work/out"
-	cp "$work/out" "$work/wanted"
+	case $command in
+	serve | import | places) lines_max=90 ;;
+	*) lines_max=60 ;;
+	esac
+	check "help $command is short" [ "$(wc -l <"$work/out")" -le $lines_max ]
+	check "help $command fits 80 columns" [ "$(wc -L <"$work/out")" -le 80 ]
+	cp "$work/out" "$work/$command.help"
 	expect 0 "$command" --help
-	check "$command --help is help $command" cmp -s "$work/wanted" "$work/out"
+	check "$command --help is help $command" cmp -s "$work/$command.help" "$work/out"
 done
-# What works on a server is told at once.
-sed -n '/^set, get/,/^$/p' "$work/overview" >"$work/on-server"
-for command in $commands; do
-	expect 0 help "$command"
-	if grep -q '^  --dir ' "$work/out" && grep -q '^  --server ' "$work/out"; then
-		check "help tells that $command works on a server" \
-			grep -qw "$command" "$work/on-server"
-	fi
-done
-expect 0 help set
+equals "the options of help set" "$(grep -o '^  --[a-z-]*' "$work/set.help" | xargs)" \
+	'--dir --server --token-file --ttl --if-absent --if-match --type'
+check "help set points to the rest" grep -q 'help set --all' "$work/set.help"
+statuses_of() { grep -o '^  [0-9] ' "$work/$1.help" | xargs; }
+equals "the statuses of set" "$(statuses_of set)" '0 1 2 3'
+equals "the statuses of list" "$(statuses_of list)" '0 2 3'
+equals "the statuses of health" "$(statuses_of health)" '0 1 2'
+expect 0 set --help --all
+cp "$work/out" "$work/wanted"
+expect 0 help set --all
+check "set --help --all is help set --all" cmp -s "$work/wanted" "$work/out"
 for option in dir durability rotate-bytes max-value-bytes; do
-	check "help set tells --$option" grep -q -e "--$option" "$work/out"
+	check "help set --all tells --$option" grep -q -e "--$option" "$work/out"
 done
 check "help set does not tell --listen" [ "$(count -e --listen "$work/out")" -eq 0 ]
 expect 0 help compact

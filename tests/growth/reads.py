@@ -78,8 +78,7 @@ def route_of(target):
 
 def check_completeness(site):
     """A query parameter counts like a route, because it may select another kind of read."""
-    existing = set(re.findall(r"^  ([a-z-]+) ", site.run("help").stdout.decode().partition(
-        "Commands:\n")[2].partition("\n\n")[0], re.M))
+    existing = set(re.findall(r"^  ([a-z-]+)  ", site.run("help").stdout.decode(), re.M))
     for path, method, item, operation in DESCRIPTION.operations():
         if method in ("get", "head"):
             existing |= {path} | {f"{path}?{one['name']}" for one in DESCRIPTION.parameters(

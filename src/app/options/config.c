@@ -202,6 +202,9 @@ static enum ary_status read_words(struct parser *parser, struct ary_error *err)
 		}
 		if (strcmp(word, "--help") == 0 || strcmp(word, "-h") == 0) {
 			config->help = true;
+			while (parser->next < parser->count && !config->help_all)
+				config->help_all = strcmp(parser->words[parser->next++], "--all") ==
+						   0;
 			return ARY_OK;
 		}
 		if (word[1] != '-')

@@ -73,7 +73,7 @@ enum {
 #define ARY_FOR_DIRECTORY (UINT64_C(1) << 33)
 /* The option applies only with --server. */
 #define ARY_FOR_SERVER (UINT64_C(1) << 34)
-/* Most people never need the option; the help shows it after the others. */
+/* Most people never need the option; only `help --all` shows it, after the others. */
 #define ARY_FOR_TUNING (UINT64_C(1) << 35)
 /* The option applies to every command. */
 #define ARY_FOR_ANY (ARY_FOR_FLAG_ONLY - 1)
@@ -131,7 +131,7 @@ struct ary_config {
 	bool is_set[ARY_OPTION_COUNT]; /* the option was set by a flag or environment variable */
 	bool is_repeated[ARY_OPTION_COUNT]; /* the flag was given again; its last value counts */
 	char *variables[ARY_OPTION_COUNT];  /* each variable in use, or inherited text; owned */
-	/* --help or -h was given. The rest of the command line is then not parsed, and neither
+	/* --help or -h was given. Of the words after it, only --all then counts, and neither
 	 * environment variables nor defaults are applied. */
 	bool help;
 	/* the command can use a server or a directory, and this time uses `server`, not `dir` */

@@ -95,7 +95,7 @@ static void warn(const char *name)
 		/* Our tests set ARYAVARTH, and each of them has variables of its own. */
 		if (!ary_variable_is_set("ARYAVARTH"))
 			ary_diag(ARY_DIAG_WARN, "variable_ignored",
-				 "name=%s hint=\"'aryavarth help serve' lists the options\"",
+				 "name=%s hint=\"'aryavarth help serve --all' lists the options\"",
 				 quoted);
 	} else if (*ary_option_environment(option, meant) == '\0') {
 		ary_diag(ARY_DIAG_WARN, "variable_ignored",
