@@ -505,6 +505,7 @@ paths:
         - $ref: '#/components/parameters/Limit'
         - $ref: '#/components/parameters/Reverse'
         - $ref: '#/components/parameters/Delimiter'
+        - $ref: '#/components/parameters/Contains'
         - $ref: '#/components/parameters/Include'
         - $ref: '#/components/parameters/Count'
         - $ref: '#/components/parameters/Shards'
@@ -554,6 +555,7 @@ paths:
         - $ref: '#/components/parameters/Limit'
         - $ref: '#/components/parameters/Reverse'
         - $ref: '#/components/parameters/Delimiter'
+        - $ref: '#/components/parameters/Contains'
         - $ref: '#/components/parameters/Include'
         - $ref: '#/components/parameters/Count'
         - $ref: '#/components/parameters/Shards'
@@ -736,6 +738,7 @@ paths:
         - $ref: '#/components/parameters/Limit'
         - $ref: '#/components/parameters/Reverse'
         - $ref: '#/components/parameters/Delimiter'
+        - $ref: '#/components/parameters/Contains'
         - $ref: '#/components/parameters/Include'
         - $ref: '#/components/parameters/Count'
         - $ref: '#/components/parameters/Shards'
@@ -3778,6 +3781,20 @@ components:
         type: string
         minLength: 1
       example: /
+    Contains:
+      name: contains
+      in: query
+      required: false
+      description: |
+        Search: list only the keys that contain these bytes, ignoring the case of ASCII letters. The whole key is
+        searched, with its prefix. With `delimiter`, a group is listed if one of its keys matches.
+
+        A page searches a few thousand keys, and fewer if they are long. So it can be short or empty, and still have a
+        `next`. A count, a multi-get and a delete refuse this parameter. A page of a shard whose version lacks it is
+        503 `place-unreachable`.
+      schema:
+        type: string
+      example: greet
     Include:
       name: include
       in: query

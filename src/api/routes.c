@@ -31,8 +31,8 @@
 #include "store/update/update.h"
 
 static const char *const list_parameters[] = {
-	"prefix",  "start", "after",	   "end", "limit",   "reverse", "next", "delimiter",
-	"include", "count", "consistency", "key", "key_b64", "shards",	NULL,
+	"prefix",   "start",   "after", "end",	       "limit", "reverse", "next",   "delimiter",
+	"contains", "include", "count", "consistency", "key",	"key_b64", "shards", NULL,
 };
 static const char *const multiget_parameters[] = {"key", "key_b64", "include", "consistency", NULL};
 /* The parameters of a GET of a key. They include `fence`, which only writes use, because Terraform

@@ -27,7 +27,7 @@ LEVEL_TARGETS = [
     *("/keys?prefix=mine/" + query for query in [
         "", "&include=meta,value,by", "&reverse", "&delimiter=/", "&delimiter=1&reverse",
         "&start=a&end=zz", "&after=mine/18&limit=1&next=&consistency=stale", "&count",
-        "&count&include=bytes", "&count&shards=all"]),
+        "&count&include=bytes", "&count&shards=all", "&contains=E/1", "&contains=key&reverse"]),
     "/keys?prefix=mine/none", "/changes?prefix=mine/none",
     *("/changes?prefix=mine/" + query for query in [
         "", "&follow", "&after=now", "&after={recent}&store={store}&timeline={timeline}",

@@ -129,6 +129,15 @@ static inline const struct listing *listing_at(size_t index)
 		 "%FF\nc%2Bd\nb%FF\nb\na0\na/c\na/b/2\na/b/1\na/b\na//d\na/\na%00\na\n"},
 		{"/keys?delimiter=b/&prefix=a", "a\na%00\na/\na//d\na/b\na/b/\na/c\na0\n"},
 		{"/keys?delimiter=nowhere&prefix=b", "b\nb%FF\nb%FFc\n"},
+		{"/keys?contains=C", "a/c\nb%FFc\nc%2Bd\n"},
+		{"/keys?contains=C&reverse", "c%2Bd\nb%FFc\na/c\n"},
+		{"/keys?contains=c&after=a/c&end=c", "b%FFc\n"},
+		{"/keys?contains=%00", "a%00\n"},
+		{"/keys?contains=%df", ""},
+		{"/keys?contains=A/B/&prefix=a/b", "a/b/1\na/b/2\n"},
+		{"/keys?contains=&prefix=c", "c%2Bd\n"},
+		{"/keys?contains=d&delimiter=/", "a/\nc%2Bd\n"},
+		{"/keys?contains=1&delimiter=/&prefix=a/&reverse", "a/b/\n"},
 	};
 
 	return index < sizeof(listings) / sizeof(listings[0]) ? &listings[index] : NULL;

@@ -94,6 +94,12 @@ for url in "$url_a" "$url_b" "$url_c"; do
 	grep -e ^m/ -e ^z keys >wanted
 	gives wanted "a token for some keys"
 
+	grep /003 keys >wanted
+	pages "$url" 'contains=/003'
+	gives wanted "a search"
+	curl -qsSf -u x:all -H 'Accept: text/plain' "$url/keys?contains=/003" >got
+	gives wanted "a search as text"
+
 	ask 200 -u x:all "$url/keys?count&prefix=m/5/"
 	is_body '{"count":7}'
 	ask 403 -u x:some "$url/keys/t/001"

@@ -73,6 +73,7 @@ check_all_routes() {
 	sees 'keys?start=p/b&reverse' 0 -I
 	sees 'keys?prefix=p/ann/&start=p/b' 0
 	sees keys 3 -H 'Accept: text/plain'
+	sees 'keys?prefix=p/&contains=/1' 3 -H 'Accept: text/plain'
 	sees 'keys?prefix=p/&reverse' 3 -H 'Accept: text/plain'
 	sees 'keys?prefix=p/&limit=1' 1
 	link=$(sed -n 's/^[Ll]ink: <\(.*\)>.*/\1/p' head)

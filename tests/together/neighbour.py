@@ -34,7 +34,8 @@ COMMON_HEADERS = (
 # How often a request has the parameter, if not seldom.
 CHANCES = {"prefix": 0.8, "incr": 0.9, "confirm": 0.7, "Aryavarth-Meta-Author": 0.3, "lock": 0.2,
            "Aryavarth-Permissions": 0.15, "Accept": 0.15, "undo": 0.2, "at": 0.15, "limit": 0.15,
-           "include": 0.3, "reverse": 0.2, "count": 0.15, "shards": 0.12, "Aryavarth-Store": 0.02}
+           "include": 0.3, "reverse": 0.2, "count": 0.15, "shards": 0.12, "Aryavarth-Store": 0.02,
+           "contains": 0.2}
 # A parameter that is refused without another one.
 NEEDS = {"renew": "lock", "fence": "ID", "min": "incr", "max": "incr", "If-Range": "Range"}
 VALUES = {
@@ -58,7 +59,7 @@ VALUES = {
     **dict.fromkeys(("reverse", "count", "confirm", "history", "fence", "lock", "renew", "follow",
                      "full", "copy", "required", "verbose", "reads", "traffic", "restoring",
                      "memory", "progress"), [""]),
-    "exclude": ["data"]}
+    "exclude": ["data"], "contains": ["/", "N", "JSON", "places", "nowhere"]}
 PLACES = '{"p/":{"state":"away","at":"http://127.0.0.1:1","move":1}}'
 FORM_TYPE = "multipart/form-data; boundary=cut"
 # More than any quota allows.
@@ -201,7 +202,8 @@ class Neighbour:
         texts = [str(query.get(name, "")).encode()
                  for name in ("prefix", "start", "after", "end", "delimiter")]
         crc = crc32c(kind + bytes(["reverse" in query]) + b"".join(
-            len(text).to_bytes(3, "little") + text for text in texts) + key)
+            len(text).to_bytes(3, "little") + text for text in texts)
+            + query.get("contains", "").encode() + key)
         return in_base64(crc.to_bytes(4, "little") + kind + key).rstrip("=")
 
     def permission(self) -> str:
@@ -236,8 +238,8 @@ class Neighbour:
             return [name for name in names if name == wanted or name in COMMON_HEADERS
                     or name in ("key", "key_b64", "include", "consistency")]
         if "shards" in names and operation.method != "DELETE":
-            names = [name for name in names
-                     if name == wanted or name not in ("limit", "reverse", "include")] + ["count"]
+            names = [name for name in names if name == wanted
+                     or name not in ("limit", "reverse", "include", "contains")] + ["count"]
         names += [NEEDS[name] for name in names if NEEDS.get(name) in operation.parameters]
         return list(dict.fromkeys(names))
 

@@ -225,6 +225,17 @@ class AllShards(Sharded):
         refused = self.a.ask("DELETE", DELETE + "t&end=t/y").expect("503 place-unreachable")
         self.assertIn("upgrade it", refused.json()["detail"])
 
+    def test_an_older_owner_fails_a_search(self):
+        self.stand_in("t/").reply(400, **UNKNOWN_PARAMETER)
+        refused = self.a.ask("GET", "/keys?prefix=t/&contains=x").expect("503 place-unreachable")
+        self.assertIn("lacks the parameter contains", refused.json()["detail"])
+
+    def test_a_text_search_asks_for_pages_because_a_silent_owner_would_time_out(self):
+        owner = self.stand_in("t/")
+        owner.reply(200)
+        self.a.ask("GET", "/keys?prefix=t/&contains=x", headers={"Accept": "text/plain"})
+        self.assertEqual(owner.next_request(), "GET /keys?limit=1000&prefix=t/&contains=x&next=")
+
 
 class Described(Sharded):
     """The description allows these replies; Node.ask() checks that."""

@@ -1,18 +1,14 @@
 /* SPDX-License-Identifier: MIT */
 #include "api/list/list.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "api/auth/authorize.h"
 #include "api/auth/proxy_access.h"
 #include "api/auth/tokens.h"
 #include "api/keys/cold_read.h"
-#include "api/keys/value_headers.h"
 #include "api/list/count.h"
-#include "api/list/list_query.h"
-#include "api/list/list_writer.h"
+#include "api/list/list_page.h"
 #include "api/message/context.h"
 #include "api/message/host.h"
 #include "api/message/negotiate.h"
@@ -24,227 +20,15 @@
 #include "api/proxy/verdict.h"
 #include "base/alloc.h"
 #include "base/diag.h"
-#include "log/json_string.h"
-#include "store/core/listed.h"
-#include "store/core/scan_prefixes.h"
-#include "store/core/upload.h"
 
 /* ---- Pages ---- */
 
 enum {
-	STEP_KEYS = 128,
-	/* A page ends after scanning this many index entries, even if it is not full. Expired keys
-	 * are scanned but not listed, and there may be very many. */
-	PAGE_KEYS = 8 * ARY_SCAN_KEYS_MAX,
 	/* A Link header may have this many bytes, plus three for each byte of the longest key. */
 	LINK_BYTES = 256,
 	/* How often a streamed listing asks again for a page that another shard has shed. */
 	RETRIES_MAX = 100,
 };
-
-/* A key from the index, or a common prefix that stands for all keys that begin with it. */
-struct item {
-	size_t size; /* bytes of the key or prefix in the page's `keys` */
-	bool is_prefix;
-	struct ary_entry entry;
-};
-
-struct page {
-	struct ary_store *store;
-	struct ary_call *call;		     /* for reading values; a text listing has none */
-	const struct ary_prefixes *readable; /* the keys that the client may read; NULL: all */
-	struct ary_list_query *query;
-	struct ary_list_writer writer;
-	uint64_t items_left;
-	uint64_t keys_seen;
-	/* The last key or prefix that the page has advanced past. */
-	struct ary_buf last;
-	bool last_is_prefix;
-	/* The remaining fields describe the current step: one batch of keys from the index. */
-	struct ary_scanned scanned;
-	struct ary_buf keys;
-	struct item items[STEP_KEYS];
-	size_t count;
-	size_t wanted;
-	bool failed;
-};
-
-/* Returns the size of the common prefix, up to and including the delimiter, that is listed instead
- * of KEY. 0: KEY itself is listed. */
-static size_t folded_size(const struct ary_list_query *query, struct ary_bytes key)
-{
-	struct ary_bytes delimiter = query->texts[ARY_LIST_DELIMITER];
-	size_t prefix_size = query->texts[ARY_LIST_PREFIX].size;
-	const uint8_t *at;
-
-	if (delimiter.size == 0 || key.size == prefix_size)
-		return 0;
-	at = memmem(key.data + prefix_size, key.size - prefix_size, delimiter.data, delimiter.size);
-	return at != NULL ? (size_t)(at - key.data) + delimiter.size : 0;
-}
-
-/* Scan callback: adds KEY, or its common prefix, to the page's `items`. Stops the scan after a
- * common prefix, so that the next scan can skip the keys that begin with it. */
-static bool take_item(void *context, struct ary_bytes key, uint64_t seq)
-{
-	struct page *page = context;
-	size_t folded = folded_size(page->query, key);
-	struct item *item = &page->items[page->count];
-
-	(void)seq;
-	if (!ary_store_key_in_prefixes(page->readable, key))
-		return true;
-	*item = (struct item){folded > 0 ? folded : key.size, folded > 0, *page->scanned.entry};
-	page->failed = !ary_buf_append(&page->keys, (struct ary_bytes){key.data, item->size});
-	if (page->failed)
-		return false;
-	return ++page->count < page->wanted && !item->is_prefix;
-}
-
-/* Copies the next keys of the listing from the index to PAGE, at most WANTED keys. */
-static enum ary_status take_step(struct page *page, size_t wanted)
-{
-	enum ary_status status = ARY_OK;
-
-	page->keys.size = 0;
-	page->count = 0;
-	page->wanted = wanted < STEP_KEYS ? wanted : STEP_KEYS;
-	page->scanned.keys = 0;
-	page->scanned.is_cut = false;
-	if (!page->query->is_at_end)
-		status = ary_store_scan_prefixes(page->store, page->readable, &page->query->range,
-						 take_item, page, &page->scanned);
-	page->keys_seen += page->scanned.keys;
-	return page->failed ? ARY_NO_MEMORY : status;
-}
-
-/* Whether the index may have more keys for PAGE than its last scan returned. */
-static bool has_more(const struct page *page)
-{
-	return page->count > 0 || page->scanned.is_cut;
-}
-
-static bool is_full(const struct page *page)
-{
-	return page->items_left == 0 || ary_list_writer_is_full(&page->writer);
-}
-
-/* Adds KEY and its value to the page; ENTRY is its index entry. Skips a key that is gone. */
-static enum ary_status add_key(struct page *page, struct ary_bytes key,
-			       const struct ary_entry *entry, struct ary_error *err)
-{
-	struct ary_value value;
-	enum ary_status status;
-
-	if (!ary_list_writer_needs_values(&page->writer)) {
-		page->items_left--;
-		ary_list_writer_add_key_only(&page->writer, key, entry->seq);
-		return ARY_OK;
-	}
-	status = ary_listed_charge(entry, &page->call->cold.charge, err);
-	if (status == ARY_OK)
-		status = ary_store_get_listed(page->store, key, entry, page->call->cold.has_slot,
-					      &value, err);
-	if (status == ARY_NOT_FOUND)
-		return ARY_OK;
-	if (status != ARY_OK)
-		return status;
-	page->items_left--;
-	page->writer.with_by = page->query->with_by &&
-			       ary_access_has(page->call, ARY_PERMISSION_WRITE, key);
-	ary_list_writer_add_key(&page->writer, key, &value);
-	ary_value_release(&value);
-	return ARY_OK;
-}
-
-/* Resumes the listing after KEY; with IS_PREFIX, after all keys that begin with KEY. */
-static enum ary_status advance(struct page *page, struct ary_bytes key, bool is_prefix)
-{
-	page->last.size = 0;
-	page->last_is_prefix = is_prefix;
-	return ary_list_query_advance(page->query, key, is_prefix) &&
-			       ary_buf_append(&page->last, key)
-		       ? ARY_OK
-		       : ARY_NO_MEMORY;
-}
-
-static enum ary_status write_item(struct page *page, struct ary_bytes key, const struct item *item,
-				  struct ary_error *err)
-{
-	enum ary_status status = ARY_OK;
-
-	if (item->is_prefix) {
-		page->items_left--;
-		ary_list_writer_add_prefix(&page->writer, key);
-	} else {
-		status = add_key(page, key, &item->entry, err);
-	}
-	return status == ARY_OK ? advance(page, key, item->is_prefix) : status;
-}
-
-/* Writes the page's current `items` to its text. On failure, *KEY_OUT (borrowed from the page) is
- * the key that failed. */
-static enum ary_status write_step(struct page *page, struct ary_bytes *key_out,
-				  struct ary_error *err)
-{
-	enum ary_status status = ARY_OK;
-	size_t offset = 0;
-
-	for (size_t i = 0; i < page->count && status == ARY_OK && !is_full(page); i++) {
-		const struct item *item = &page->items[i];
-
-		*key_out = (struct ary_bytes){page->keys.data + offset, item->size};
-		offset += item->size;
-		status = write_item(page, *key_out, item, err);
-	}
-	/* The scan stopped at its limit of keys. Resume after the last key that it examined. */
-	if (status == ARY_OK && page->scanned.is_cut && !is_full(page))
-		status = advance(page, ary_buf_view(&page->scanned.last), false);
-	return status;
-}
-
-/* Whether the page must end here, even if there are more keys. */
-static bool is_over(const struct page *page)
-{
-	return is_full(page) || page->keys_seen >= PAGE_KEYS;
-}
-
-/* Ends the page. *NEXT_OUT gets the next page's token, or stays empty if there is none. Fails with
- * MOVING if keys may have moved to another shard while the page was built. */
-static enum ary_status end_page(struct page *page, struct ary_buf *next_out)
-{
-	/* If the page hit a limit, look ahead one key to see whether another page follows. */
-	enum ary_status status = is_over(page) ? take_step(page, 1) : ARY_OK;
-	bool fits;
-
-	if (status == ARY_OK && !ary_list_query_is_current(page->query, page->store))
-		status = ARY_MOVING;
-	if (status != ARY_OK)
-		return status;
-	fits = has_more(page)
-		       ? ary_list_query_token(page->query, ary_buf_view(&page->last),
-					      page->last_is_prefix, next_out)
-		       : ary_list_query_boundary_token(page->query, page->readable, next_out);
-	if (!fits)
-		return ARY_NO_MEMORY;
-	ary_list_writer_end(&page->writer, ary_buf_view(next_out));
-	return page->writer.failed ? ARY_NO_MEMORY : ARY_OK;
-}
-
-static enum ary_status fill_page(struct page *page, struct ary_bytes *key_out,
-				 struct ary_error *err)
-{
-	enum ary_status status;
-
-	do {
-		status = take_step(page, page->items_left);
-		if (status == ARY_OK)
-			status = write_step(page, key_out, err);
-		if (page->writer.failed)
-			status = ARY_NO_MEMORY;
-	} while (status == ARY_OK && has_more(page) && !is_over(page));
-	return status;
-}
 
 /* Appends the query parameters of CALL, with `next` last and set to NEXT. */
 static bool append_parameters(const struct ary_call *call, struct ary_bytes next,
@@ -296,18 +80,10 @@ static void add_link(struct ary_api *api, struct ary_call *call, enum ary_list_f
 	ary_buf_release(&link);
 }
 
-static void release_page(struct page *page)
+static struct ary_list_page make_page(struct ary_api *api, struct ary_call *call,
+				      struct ary_list_query *query)
 {
-	ary_buf_release(&page->last);
-	ary_buf_release(&page->keys);
-	ary_buf_release(&page->scanned.last);
-	ary_list_writer_release(&page->writer);
-}
-
-static struct page make_page(struct ary_api *api, struct ary_call *call,
-			     struct ary_list_query *query)
-{
-	return (struct page){
+	return (struct ary_list_page){
 		.store = ary_api_store(api),
 		.call = call,
 		.readable = ary_access_keys(call, ARY_PERMISSION_READ),
@@ -324,14 +100,12 @@ static struct page make_page(struct ary_api *api, struct ary_call *call,
 static enum ary_step respond_page(struct ary_api *api, struct ary_call *call,
 				  struct ary_list_query *query)
 {
-	struct page page = make_page(api, call, query);
+	struct ary_list_page page = make_page(api, call, query);
 	struct ary_error err = {0};
 	struct ary_buf next = {0};
 	struct ary_bytes key = {0};
-	enum ary_status status = fill_page(&page, &key, &err);
+	enum ary_status status = ary_list_page_build(&page, &next, &key, &err);
 
-	if (status == ARY_OK)
-		status = end_page(&page, &next);
 	if (status == ARY_OK) {
 		ary_list_writer_respond(call, &page.writer);
 		add_link(api, call, page.writer.format, ary_buf_view(&next));
@@ -341,7 +115,7 @@ static enum ary_step respond_page(struct ary_api *api, struct ary_call *call,
 		(void)ary_problem_respond_key(call, status, key, &err);
 	}
 	ary_buf_release(&next);
-	release_page(&page);
+	ary_list_page_release(&page);
 	return status == ARY_WOULD_BLOCK ? ary_cold_read_defer(call, ARY_READ_PAGE, ary_list_get)
 					 : ARY_STEP_RESPOND;
 }
@@ -352,7 +126,9 @@ static enum ary_step respond_page(struct ary_api *api, struct ary_call *call,
 struct stream {
 	struct ary_list_query query;
 	struct ary_grant *grant; /* a reference; NULL: the client may read all keys */
-	struct page page;
+	struct ary_list_page page;
+	struct ary_env *env;
+	uint64_t sent_ms; /* when the stream began, or last had a key to send */
 	/* The remaining fields serve a sharded store. */
 	struct ary_upstream *upstream; /* fetches other shards' pages; NULL if not sharded */
 	struct ary_buf target;	       /* URL path and query for other shards, without `token` */
@@ -372,13 +148,14 @@ static void free_stream(void *context)
 	ary_buf_release(&stream->target);
 	ary_buf_release(&stream->fields);
 	ary_buf_release(&stream->token);
-	release_page(&stream->page);
+	ary_list_page_release(&stream->page);
 	ary_list_query_release(&stream->query);
 	ary_grant_unref(stream->grant);
 	free(stream);
 }
 
-/* Moves on to the page that `token` names. For another shard's page, prepares a request. */
+/* Moves on to the page that `token` names, or to the first page if `token` is empty. For another
+ * shard's page, prepares a request. */
 static enum ary_status turn_page(struct stream *stream, struct ary_error *err)
 {
 	enum ary_status status =
@@ -462,17 +239,14 @@ static enum ary_status take_remote_page(struct stream *stream, struct ary_buf *o
 static enum ary_status make_local_page(struct stream *stream, struct ary_buf *out,
 				       struct ary_error *err)
 {
-	struct page *page = &stream->page;
+	struct ary_list_page *page = &stream->page;
 	struct ary_buf next = {0};
 	struct ary_bytes key;
 	enum ary_status status;
 
 	page->writer.text = *out;
 	page->writer.text.size = 0;
-	page->keys_seen = 0;
-	status = fill_page(page, &key, err);
-	if (status == ARY_OK)
-		status = end_page(page, &next);
+	status = ary_list_page_build(page, &next, &key, err);
 	*out = page->writer.text;
 	page->writer.text = (struct ary_buf){0};
 	if (status == ARY_MOVING && stream->token.size > 0 && stream->upstream != NULL) {
@@ -485,6 +259,20 @@ static enum ary_status make_local_page(struct stream *stream, struct ary_buf *ou
 	ary_buf_release(&stream->token);
 	stream->token = next;
 	return status;
+}
+
+/* Whether the client of a search has disconnected. A failed send would show that, but there may be
+ * nothing to send for many pages. CHUNK is the latest output. */
+static bool has_client_left(struct stream *stream, const struct ary_buf *chunk)
+{
+	if (stream->query.needle == NULL || stream->is_end)
+		return false;
+	uint64_t now_ms = ary_monotonic_ms(stream->env);
+
+	if (chunk->size == 0)
+		return ary_call_is_abandoned(stream->page.call, now_ms - stream->sent_ms);
+	stream->sent_ms = now_ms;
+	return false;
 }
 
 /* Writes the next chunk of the listing to OUT. Aborts the response if the client's permissions have
@@ -511,7 +299,7 @@ static bool next_chunk(void *context, struct ary_buf *out, bool *is_end_out)
 		status = turn_page(stream, &err);
 	if (status != ARY_OK)
 		ary_diag_failure(ARY_DIAG_ERROR, "list_cut_off", &err);
-	return status == ARY_OK;
+	return status == ARY_OK && !has_client_left(stream, out);
 }
 
 /* Prepares STREAM to request pages from other shards for CALL. Returns false if out of memory. */
@@ -527,12 +315,14 @@ static bool prepare_requests(struct ary_api *api, struct ary_call *call, struct 
 					&stream->fields);
 }
 
-/* Responds with all keys that QUERY (taken) selects, as text. */
+/* Responds with all keys that QUERY (taken) selects, as text. IS_LOCAL: this shard has the first
+ * page. */
 static enum ary_step respond_stream(struct ary_api *api, struct ary_call *call,
-				    struct ary_list_query *query)
+				    struct ary_list_query *query, bool is_local)
 {
 	struct stream *stream = ary_try_alloc_zeroed(sizeof(*stream));
 	struct ary_list_writer writer = {.format = ARY_LIST_PLAIN};
+	struct ary_error err;
 	bool is_end = false;
 
 	if (stream == NULL) {
@@ -542,10 +332,15 @@ static enum ary_step respond_stream(struct ary_api *api, struct ary_call *call,
 	stream->query = *query;
 	stream->page = make_page(api, call, &stream->query);
 	stream->page.items_left = UINT64_MAX;
+	stream->env = api->options.env;
+	stream->sent_ms = ary_monotonic_ms(stream->env);
 	if (call->grant != NULL)
 		stream->grant = ary_grant_ref(call->grant);
-	writer.failed = !prepare_requests(api, call, stream) ||
-			!next_chunk(stream, &writer.text, &is_end);
+	writer.failed =
+		!prepare_requests(api, call, stream) ||
+		!(is_local ? next_chunk(stream, &writer.text, &is_end)
+			   : ary_buf_append(&stream->token, stream->query.texts[ARY_LIST_NEXT]) &&
+				     turn_page(stream, &err) == ARY_OK);
 	ary_list_writer_respond(call, &writer);
 	if (is_end || writer.failed) {
 		free_stream(stream);
@@ -562,10 +357,18 @@ static enum ary_step respond_stream(struct ary_api *api, struct ary_call *call,
 	return ARY_STEP_RESPOND;
 }
 
+static bool is_streamed(const struct ary_call *call)
+{
+	return ary_list_format_of(call) == ARY_LIST_PLAIN && !ary_query_has(call, "limit");
+}
+
 /* Cuts the key range of QUERY to the shard that owns the start of the range. If that is another
- * shard, proxies CALL to it and returns PARK. */
+ * shard, clears *IS_LOCAL_OUT, proxies CALL to it and returns PARK.
+ *
+ * A streamed search is not proxied: while the owner finds nothing it is silent, and would time out.
+ * The stream fetches the owner's pages instead. */
 static enum ary_step enter_shard(struct ary_api *api, struct ary_call *call,
-				 struct ary_list_query *query)
+				 struct ary_list_query *query, bool *is_local_out)
 {
 	const struct ary_placement *placement;
 	enum ary_step step;
@@ -576,6 +379,9 @@ static enum ary_step enter_shard(struct ary_api *api, struct ary_call *call,
 	if (query->count && query->boundary.size > 0)
 		return ary_proxy_refuse_cross_shard(call, query->placements,
 						    query->texts[ARY_LIST_PREFIX]);
+	*is_local_out = placement->state == ARY_PLACEMENT_HERE;
+	if (query->needle != NULL && is_streamed(call) && placement->state != ARY_PLACEMENT_UNKNOWN)
+		return ARY_STEP_GO_ON;
 	step = ary_proxy_to(api, call, placement);
 	return ary_proxy_is_active(call) ? call->action->begin(api, call) : step;
 }
@@ -584,14 +390,14 @@ enum ary_step ary_list_get(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_list_query query;
 	enum ary_step step = ary_list_query_parse(call, api->options.key_bytes_max, &query);
+	bool is_local = true;
 
 	if (step == ARY_STEP_GO_ON)
-		step = enter_shard(api, call, &query);
+		step = enter_shard(api, call, &query, &is_local);
 	if (step == ARY_STEP_GO_ON && query.count)
 		return ary_list_count(api, call, &query);
-	if (step == ARY_STEP_GO_ON && ary_list_format_of(call) == ARY_LIST_PLAIN &&
-	    !ary_query_has(call, "limit"))
-		return respond_stream(api, call, &query);
+	if (step == ARY_STEP_GO_ON && is_streamed(call))
+		return respond_stream(api, call, &query, is_local);
 	if (step == ARY_STEP_GO_ON)
 		step = respond_page(api, call, &query);
 	ary_list_query_release(&query);

@@ -2,10 +2,8 @@
 /* GET /keys: range scans with prefix, delimiter and continuation token, as in S3's ListObjects. The
  * response is one page, or all keys as plain text.
  *
- * A page is built in steps. A step copies some entries from the index, and then reads the record of
- * each (store/core/listed.h). So no writer waits longer than one step, but a page is not a
- * snapshot. Invariant: a key that exists throughout the listing is listed exactly once. If a record
- * is not in the page cache, a reader thread rebuilds the page from its beginning.
+ * A *search* is a listing with the filter `contains`. list_page.h builds the pages. If a record is
+ * not in the page cache, a reader thread rebuilds the page from its beginning.
  *
  * Programs that read plain text hardly ever paginate. So they get all keys, unless they set a
  * limit. If one page holds all keys, it is sent with its size. Otherwise the body is streamed, and

@@ -8,6 +8,7 @@
  * silently skip keys. */
 #include "api/list/list_query.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "api/message/problem.h"
@@ -21,7 +22,7 @@ static const char *const text_names[ARY_LIST_TEXT_COUNT] = {
 	[ARY_LIST_PREFIX] = "prefix",	    [ARY_LIST_START] = "start",
 	[ARY_LIST_AFTER] = "after",	    [ARY_LIST_END] = "end",
 	[ARY_LIST_DELIMITER] = "delimiter", [ARY_LIST_NEXT] = "next",
-	[ARY_LIST_INCLUDE] = "include",
+	[ARY_LIST_INCLUDE] = "include",	    [ARY_LIST_CONTAINS] = "contains",
 };
 
 static enum ary_step refuse(struct ary_call *call, const char *detail)
@@ -99,7 +100,8 @@ static bool is_page_only(const struct ary_call *call, const struct ary_list_quer
 {
 	return ary_query_has(call, "limit") || query->reverse ||
 	       query->texts[ARY_LIST_DELIMITER].size > 0 || query->texts[ARY_LIST_NEXT].size > 0 ||
-	       query->with_meta || query->with_value || query->with_by;
+	       query->with_meta || query->with_value || query->with_by ||
+	       query->texts[ARY_LIST_CONTAINS].size > 0;
 }
 
 static enum ary_step check_combination(struct ary_call *call, const struct ary_list_query *query)
@@ -148,6 +150,15 @@ static bool make_range(struct ary_list_query *query)
 		range->to = behind;
 	query->full_range = *range;
 	return true;
+}
+
+/* Returns false if out of memory. */
+static bool make_needle(struct ary_list_query *query)
+{
+	if (query->texts[ARY_LIST_CONTAINS].size == 0)
+		return true;
+	query->needle = ary_needle_create(query->texts[ARY_LIST_CONTAINS]);
+	return query->needle != NULL;
 }
 
 const struct ary_placement *ary_list_query_enter_shard(struct ary_list_query *query,
@@ -199,6 +210,7 @@ bool ary_list_query_advance(struct ary_list_query *query, struct ary_bytes key, 
 
 static uint32_t checksum(const struct ary_list_query *query, char kind, struct ary_bytes key)
 {
+	struct ary_bytes contains = query->texts[ARY_LIST_CONTAINS];
 	uint8_t head[2] = {(uint8_t)kind, query->reverse};
 	uint32_t crc = ary_crc32c(head, sizeof(head));
 
@@ -210,6 +222,8 @@ static uint32_t checksum(const struct ary_list_query *query, char kind, struct a
 		crc = ary_crc32c_more(crc, size, sizeof(size));
 		crc = ary_crc32c_more(crc, text.data, text.size);
 	}
+	/* Without its size, so that the tokens of a plain list suit shards that lack searches. */
+	crc = ary_crc32c_more(crc, contains.data, contains.size);
 	return ary_crc32c_more(crc, key.data, key.size);
 }
 
@@ -325,7 +339,7 @@ enum ary_status ary_list_query_resume(struct ary_list_query *query, struct ary_b
 			status = ARY_INVALID;
 		if (plain.data[CHECKSUM_BYTES] == 's')
 			query->range.after = false;
-	} else if (status == ARY_OK) {
+	} else if (status == ARY_OK && token.size > 0) {
 		status = ARY_INVALID;
 	}
 	ary_buf_release(&plain);
@@ -355,7 +369,7 @@ enum ary_step ary_list_query_parse(struct ary_call *call, uint64_t key_bytes_max
 		step = read_flags(call, out);
 	if (step == ARY_STEP_GO_ON)
 		step = check_combination(call, out);
-	if (step == ARY_STEP_GO_ON && !make_range(out))
+	if (step == ARY_STEP_GO_ON && !(make_range(out) && make_needle(out)))
 		step = out_of_memory(call);
 	if (step == ARY_STEP_GO_ON)
 		step = apply_token(call, out);
@@ -376,6 +390,7 @@ void ary_list_query_release(struct ary_list_query *query)
 {
 	for (unsigned i = 0; i < ARY_LIST_TEXT_COUNT; i++)
 		ary_buf_release(&query->storage[i]);
+	free(query->needle);
 	ary_buf_release(&query->prefix_end);
 	ary_buf_release(&query->position);
 	ary_placements_release(query->placements);

@@ -4,6 +4,7 @@
 #define ARY_API_LIST_LIST_QUERY_H
 
 #include "api/api.h"
+#include "api/list/needle.h"
 #include "base/prefix_set.h"
 #include "store/placement/placement.h"
 
@@ -16,6 +17,7 @@ enum ary_list_text {
 	ARY_LIST_AFTER,
 	ARY_LIST_END,
 	ARY_LIST_DELIMITER,
+	ARY_LIST_CONTAINS,
 	ARY_LIST_NEXT,
 	ARY_LIST_INCLUDE,
 	ARY_LIST_TEXT_COUNT,
@@ -23,6 +25,7 @@ enum ary_list_text {
 
 struct ary_list_query {
 	struct ary_bytes texts[ARY_LIST_TEXT_COUNT];
+	struct ary_needle *needle; /* of `contains`; NULL: the listing is no search */
 	uint64_t limit;
 	bool reverse;
 	bool count; /* only the number of keys is wanted */

@@ -12,8 +12,8 @@
 #include "api/proxy/proxy.h"
 #include "store/multiget/multiget.h"
 
-static const char *const of_lists[] = {"prefix", "start",   "after", "end",	 "limit",
-				       "next",	 "reverse", "count", "delimiter"};
+static const char *const of_lists[] = {"prefix", "start",   "after", "end",	  "limit",
+				       "next",	 "reverse", "count", "delimiter", "contains"};
 
 enum { OF_LISTS_COUNT = sizeof(of_lists) / sizeof(of_lists[0]) };
 

@@ -7,6 +7,7 @@
 #include "api/auth/tokens.h"
 #include "api/message/problem.h"
 #include "api/message/route.h"
+#include "api/message/uri.h"
 #include "api/proxy/compose.h"
 #include "api/proxy/failover.h"
 #include "api/proxy/proxy_headers.h"
@@ -89,22 +90,24 @@ static void set_body(struct ary_call *call, struct ary_upstream_request *outgoin
 	call->work = NULL;
 }
 
-/* Fails ERR if the reply in OUTGOING, a 400, shows that the owning shard is too old for the quota
- * or the permissions of CALL. */
+/* Fails ERR if the reply in OUTGOING, a 400, shows that the owning shard is too old for the search,
+ * the quota or the permissions of CALL. */
 static void explain_bad_request(const struct ary_call *call,
 				const struct ary_upstream_request *outgoing, const char *url,
 				struct ary_error *err)
 {
 	struct ary_reply reply = ary_reply_parse(ary_buf_view(&outgoing->body));
-	/* An unknown parameter must be `limited` (ARY_PROXY_LIMITED), unless this shard has left
-	 * another parameter to the owner, which may be a cache. */
-	bool lacks_limits = !call->has_unknown_parameter &&
-			    ary_reply_is(&reply, ARY_PROBLEM_UNKNOWN_PARAMETER);
+	/* An unknown parameter must be `contains` or `limited` (ARY_PROXY_LIMITED), unless this
+	 * shard has left another parameter to the owner, which may be a cache. */
+	bool lacks_parameter = !call->has_unknown_parameter &&
+			       ary_reply_is(&reply, ARY_PROBLEM_UNKNOWN_PARAMETER);
 
-	if ((lacks_limits || ary_released_says(&reply, ARY_RELEASED_NO_QUOTAS)) &&
-	    ary_proxy_limits_exist(call))
+	if (lacks_parameter && ary_query_has(call, "contains"))
+		(void)ary_fail(err, ARY_IO, "%s lacks the parameter contains; upgrade it", url);
+	else if ((lacks_parameter || ary_released_says(&reply, ARY_RELEASED_NO_QUOTAS)) &&
+		 ary_proxy_limits_exist(call))
 		(void)ary_fail(err, ARY_IO, "%s lacks quotas; upgrade it", url);
-	else if ((lacks_limits && ary_proxy_access_is_limited(call)) ||
+	else if ((lacks_parameter && ary_proxy_access_is_limited(call)) ||
 		 ary_released_says(&reply, ARY_RELEASED_NO_QUOTAS)) /* nor does it know ranges */
 		(void)ary_fail(err, ARY_IO,
 			       "%s cannot limit a request to the prefixes of a token; upgrade it",

@@ -65,6 +65,7 @@ static const struct row rows[] = {
 	{"POST", "/keys/k", 405, NULL, NULL, NULL, "old", NULL},
 	{"GET", "/keys", 200, NULL, NULL, NULL, "old", "next"},
 	{"GET", "/keys?prefix=%6b&delimiter=%2F&reverse", 200, NULL, NULL, NULL, "old", "keys"},
+	{"GET", "/keys?contains=%4b", 200, NULL, NULL, NULL, "old", "keys"},
 	{"GET", "/keys?start=%6b", 200, NULL, "Accept", "application/x-ndjson", "old", "next"},
 	{"GET", "/keys?include=meta,value", 200, NULL, NULL, NULL, "old", "modified"},
 	{"GET", "/keys?count&after=%6a", 200, NULL, NULL, NULL, "old", "count"},

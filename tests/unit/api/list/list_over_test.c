@@ -188,6 +188,7 @@ TEST(listings_of_all_kinds_go_on)
 	put_until(fixture, "z", 0);
 	end_without_lines(fixture);
 	follow(fixture, "/keys?limit=10", 3, "b o/10000x z ");
+	follow(fixture, "/keys?contains=O/1", 3, "o/10000x ");
 	follow(fixture, "/keys?reverse", 3, "z o/10000x b ");
 	/* What is found in the middle of the folded keys stands for all of them. */
 	follow(fixture, "/keys?delimiter=/", 2, "b z o/ ");
