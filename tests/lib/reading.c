@@ -56,6 +56,7 @@ enum ary_status reading_run(struct reading *reading, const struct ary_format *fo
 		.path = reading->path != NULL ? reading->path : "-",
 		.key_name = reading->key_name,
 		.value_name = reading->value_name,
+		.now_ms = reading->now_ms,
 		.read = read_chunk,
 		.yield = keep_change,
 		.omit = keep_omission,

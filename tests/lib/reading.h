@@ -10,6 +10,7 @@ struct reading {
 	struct ary_bytes text; /* valid UTF-8 */
 	size_t chunk_bytes;    /* the reader gets `text` in chunks of this size; 0: all at once */
 	const char *path;
+	uint64_t now_ms;
 	const char *key_name;
 	const char *value_name;
 	/* The results. After an OK, a NUL follows both buffers, so `data` is a C string. */

@@ -27,6 +27,7 @@ struct ary_reader {
 	const char *path;
 	const char *key_name;	/* --key: a column or field; NULL: not given */
 	const char *value_name; /* --value, likewise */
+	uint64_t now_ms;	/* the wall clock; an entry that has expired by then is omitted */
 	/* Sets *OUT to the next text of the input, borrowed until the next call; empty at the end.
 	 * The whole text is valid UTF-8 without a byte order mark, but is split anywhere. */
 	enum ary_status (*read)(void *context, struct ary_bytes *out, struct ary_error *err);

@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: MIT */
+/* Content sniffing: chooses the reader for a JSON text that is not in our own format of changes. It
+ * does not guess where a wrong guess would store wrong values. */
+#ifndef ARY_APP_FORMATS_JSON_DETECT_H
+#define ARY_APP_FORMATS_JSON_DETECT_H
+
+#include "app/formats/reader.h"
+
+/* Sets *OUT to the format of the text that begins with START, which has no byte order mark, and may
+ * be cut anywhere. HAS_KEY: --key or --value was given. *OUT is NULL if the text is no object or
+ * array, or resembles a mistyped change or the error response of a failed download.
+ * INVALID: the user must decide, and ERR says what to type. NO_MEMORY. */
+ARY_MUST_CHECK enum ary_status ary_json_detect_format(struct ary_bytes start, bool has_key,
+						      const struct ary_format **out,
+						      struct ary_error *err);
+
+#endif

@@ -1,0 +1,83 @@
+/* SPDX-License-Identifier: MIT */
+/* Promise: the start of a JSON text chooses a reader only where that cannot store wrong values. */
+/* Tier: asan */
+#include "app/formats/json_detect.h"
+#include "unit/app/formats/json_cases.h"
+
+static const char *detect(const char *text, bool has_key)
+{
+	const struct ary_format *format = NULL;
+
+	assert_int_equal(ary_json_detect_format(ary_bytes_of(quoted(text)), has_key, &format, NULL),
+			 ARY_OK);
+	return format != NULL ? format->name : "none";
+}
+
+#define EXPECT(name, text) assert_string_equal(detect(text, false), name)
+
+static void expect_hint(const char *text, const char *hint)
+{
+	const struct ary_format *format = NULL;
+	struct ary_error err;
+
+	assert_int_equal(ary_json_detect_format(ary_bytes_of(quoted(text)), false, &format, &err),
+			 ARY_INVALID);
+	assert_non_null(strstr(err.text, hint));
+}
+
+TEST(an_ordinary_object_is_json)
+{
+	EXPECT("json", "// settings\n{`port`:80,`db`:{`key`:1,`value`:2},`name`:`cu");
+	EXPECT("json", "{`cmd`:`ls`,`header`:{`color`:1},`kvs`:[1]}");
+	EXPECT("json", "{`type`:`module`,`title`:`Shop`,`status`:`live`,`error`:`Fehler`}");
+	EXPECT("json", "{`a`:{`value`:1},`b`:2}");
+	EXPECT("json", "{'a':1}");
+}
+
+TEST(a_key_field_means_records)
+{
+	assert_string_equal(detect("{`key`:`a`,`value`:`b`}", true), "json");
+	assert_string_equal(detect("[{`id`:", true), "json");
+	assert_string_equal(detect("id,name", true), "none");
+}
+
+TEST(exports_are_known_by_their_own_fields_also_if_cut)
+{
+	EXPECT("etcd", "{`header`:{`revision`:1,`raft_term`:2}}");
+	EXPECT("etcd", "{`kvs`:[{`key`:`YQ==`,`mod_revision`:2,`value`:`Y");
+	EXPECT("consul", "[{`key`:`a`,`flags`:0,`value`:`Y");
+	EXPECT("consul", "[{`LockIndex`:0,`Key`:`a`,`Flags`:0,`Value`:null},{`Flags`:");
+	EXPECT("cloudflare", "[{`key`:`a`,`value`:`b`},{`key`:`c`,`base64`:tr");
+	EXPECT("cloudflare", "[{`name`:`a`,`expiration`:1}]");
+	EXPECT("cloudflare", "{`a`:`b`}\n\nSuccess!\n");
+}
+
+TEST(an_ambiguous_text_is_refused_with_what_to_type)
+{
+	expect_hint("[{`key`:`a`,`value`:`test`}]", "--format consul for values in base64");
+	expect_hint("[{`key`:`a`,`value`:`test`,`flags`:[]}]", "--key key --value value");
+	expect_hint("[{`key`:`a`,`value`:`test`,`flags`:0,`owner`:1}]", "--key key --value value");
+	expect_hint("{`a`:{`value`:`b`},`c`:{`va", "--format cloudflare");
+	expect_hint("[{`id`:1}]", "--key FIELD");
+	expect_hint("{`id`:1}\n{", "--key FIELD");
+}
+
+TEST(a_mistyped_change_has_no_format)
+{
+	EXPECT("none", "{`CMD`:`Put`,`key`:`a`}");
+	EXPECT("none", "{`cmd`:`Rm`,`kye`:`a`}");
+	EXPECT("none", "{`key`:`a`,`value`:`b`}");
+	EXPECT("none", "{`Set`:{`k`:`a`}}");
+	EXPECT("none", "{`seq`:1,`crc`:`0`}");
+	EXPECT("none", "[{`cmd`:`Put`,`key`:`a`,`value`:`b`,`base64`:true}]");
+}
+
+TEST(an_error_response_or_other_text_has_no_format)
+{
+	EXPECT("none", "{`type`:`/problems/x`,`title`:`Unauthorized`,`status`:401,`id`:`1`}");
+	EXPECT("none", "{`error`:`denied`,`code`:7,`message`:`denied`}");
+	EXPECT("none", "{`detail`:`Not Found`}");
+	EXPECT("none", "[section]\na=1");
+	EXPECT("none", "/a,b");
+	EXPECT("none", "");
+}
