@@ -29,7 +29,7 @@ RUN TMPDIR=/tmp BUILD_DIR=/build CFLAGS=-O2 /src/script/test --with-cluster --wi
 FROM debian:trixie-slim
 RUN apt-get update \
 	&& apt-get install -y --no-install-recommends \
-		ca-certificates libcurl4t64 libgnutls30t64 libjansson4 libjose0 \
+		ca-certificates libcsv3 libcurl4t64 libgnutls30t64 libjansson4 libjose0 \
 		libmicrohttpd12t64 libnettle8t64 libxxhash0 zlib1g \
 	&& rm -rf /var/lib/apt/lists/* /var/cache/apt/* \
 	&& install -d -m 700 -o 65532 -g 65532 /data

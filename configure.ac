@@ -51,6 +51,9 @@ PKG_CHECK_MODULES([XXHASH], [libxxhash >= 0.8])
 PKG_CHECK_MODULES([ZLIB], [zlib >= 1.2.11])
 PKG_CHECK_MODULES([GNUTLS], [gnutls >= 3.7])
 PKG_CHECK_MODULES([CURL], [libcurl >= 7.88])
+# libcsv has no file for pkg-config.
+AC_CHECK_LIB([csv], [csv_parse], [AC_SUBST([CSV_LIBS], [-lcsv])],
+	[AC_MSG_ERROR([libcsv is missing: install libcsv-dev or libcsv-devel])])
 ARY_XXHASH_DISPATCH
 ARY_CLUSTER
 ARY_JOSE

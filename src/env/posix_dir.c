@@ -53,7 +53,7 @@ static char *parent_of(const char *path)
 	return parent;
 }
 
-static int open_directory(int at, const char *path, int more_flags)
+int ary_posix_open_directory(int at, const char *path, int more_flags)
 {
 	unsigned tries = 0;
 	int fd;
@@ -85,7 +85,7 @@ static enum ary_status sync_open(int fd, const char *path, struct ary_error *err
 static enum ary_status sync_directory(const char *path, struct ary_error *err)
 {
 	enum ary_status status;
-	int fd = open_directory(AT_FDCWD, path, 0);
+	int fd = ary_posix_open_directory(AT_FDCWD, path, 0);
 
 	if (fd < 0)
 		return ary_fail_errno(err, errno, "cannot open directory %s", path);
@@ -143,7 +143,7 @@ static enum ary_status open_path(const char *path, bool create, int *fd_out, str
 		if (status != ARY_OK)
 			return status;
 	}
-	fd = open_directory(AT_FDCWD, path, O_NOFOLLOW);
+	fd = ary_posix_open_directory(AT_FDCWD, path, O_NOFOLLOW);
 	if (fd < 0)
 		return open_failed(path, errno, err);
 	*fd_out = fd;
@@ -207,7 +207,7 @@ enum ary_status ary_posix_dir_list(struct ary_dir *dir, ary_name_visit visit, vo
 	DIR *stream;
 	/* Opens the directory again, because a duplicated descriptor would share its position with
 	 * other listings. */
-	int fd = open_directory(self->fd, ".", 0);
+	int fd = ary_posix_open_directory(self->fd, ".", 0);
 
 	if (fd < 0)
 		return ary_fail_errno(err, errno, "cannot open directory %s", self->path);

@@ -39,6 +39,9 @@ bool ary_posix_retry(unsigned *tries);
 ARY_MUST_CHECK enum ary_status ary_posix_open(struct posix_dir *dir, const char *name, int flags,
 					      struct posix_file **out, struct ary_error *err);
 
+/* As openat(2), for reading a directory. */
+int ary_posix_open_directory(int at, const char *path, int more_flags);
+
 /* Whether the page cache has the SIZE bytes at OFFSET of FILE. Returns false if the system cannot
  * tell. On Linux the result is always true if the process neither owns the file nor may write it.
  * Threads: any. */
