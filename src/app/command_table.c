@@ -194,17 +194,20 @@ static const struct ary_command commands[] = {
 	{ .name = "export", .bit = ARY_FOR_EXPORT, .arguments = "", .run = ary_cmd_export,
 	  .group = ARY_GROUP_DATA,
 	  .usage = "[--prefix PREFIX] [--at WHEN]\n"
+		   "--format env|json [--prefix PREFIX] [--at WHEN]\n"
 		   "--changes [--after N]\n",
-	  .help = "print every key and its value as JSON lines",
+	  .help = "print keys and values as JSON lines, or as a .env file",
 	  .more = "Prints one line a key, in byte order: {\"cmd\":\"Set\",\"key\":K,\"value\":V}, "
 	    "with \"type\" if the value has one. Keys and values that are not valid UTF-8 are in "
 	    "base64, as key_b64 and value_b64. 'aryavarth import' reads these lines, and so does "
 	    "jq. With --server, the command keeps the values in a temporary file in TMPDIR until "
-	    "all have arrived. With --changes it needs no such file.",
+	    "all have arrived. With --changes or --format it needs no such file.",
 	  .examples = "aryavarth export --prefix user/ >users.jsonl\n"
+		      "aryavarth export --prefix app/ --format env >app.env\n"
 		      "aryavarth export --at 2026-12-15 >then.jsonl\n"
 		      "aryavarth export --server 127.0.0.1:8080 --changes >backup.jsonl\n",
 	  .if_too_many = "To write to a file: aryavarth export >FILE",
+	  .on_miss = "with --format: the prefix has no variables",
 	  .on_ok = "the keys are printed, or there is none" },
 	{ .name = "import", .bit = ARY_FOR_IMPORT, .arguments = "FILE...", .run = ary_cmd_import,
 	  .arguments_min = 1, .arguments_max = SIZE_MAX,
@@ -303,6 +306,21 @@ static const struct ary_command commands[] = {
 	  .on_ok = "--limit is reached",
 	  .on_failure = "COMMAND has failed, the output is closed, or the server has refused or "
 	    "was never reached" },
+	{ .name = "run", .bit = ARY_FOR_RUN, .arguments = "PREFIX... -- COMMAND...",
+	  .run = ary_cmd_run, .arguments_min = 2, .arguments_max = SIZE_MAX,
+	  .group = ARY_GROUP_PROGRAMS,
+	  .help = "run COMMAND with keys as environment variables",
+	  .more = "With the PREFIX app/, the key app/PORT becomes the variable PORT. A later "
+	    "PREFIX wins, and the store wins over the environment. A key whose name is not that "
+	    "of a shell variable is skipped and named. Nothing is started unless each PREFIX is "
+	    "read whole. Whoever can write to a PREFIX controls COMMAND, for example through PATH.",
+	  .examples = "aryavarth run app/ -- printenv PORT\n"
+		      "aryavarth run --server 127.0.0.1:8080 app/ prod/ -- node server.js\n",
+	  .if_missing = "Give a prefix and the command: aryavarth run PREFIX -- COMMAND",
+	  .on_ok = "COMMAND has succeeded; if it has failed, run exits with the status of "
+	    "COMMAND, with 126 if it cannot be executed, and with 127 if it is not found",
+	  .on_miss = "a PREFIX has no variables",
+	  .on_failure = "a PREFIX cannot be read whole, or a value cannot be a variable" },
 	{ .name = "lock", .bit = ARY_FOR_LOCK, .arguments = "KEY -- COMMAND...",
 	  .run = ary_cmd_lock, .arguments_min = 2, .arguments_max = SIZE_MAX,
 	  .group = ARY_GROUP_PROGRAMS,

@@ -12,6 +12,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "env/supervisor/supervisor.h"
 
 struct ary_process {
 	pid_t pid;
@@ -147,4 +148,24 @@ int ary_process_wait(struct ary_process *process)
 	ARY_CHECK(ended == process->pid);
 	free(process);
 	return WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
+}
+
+int ary_process_exec(const char *const *words, const char *const *variables, size_t count,
+		     struct ary_error *err)
+{
+	const struct sigaction by_default = {.sa_handler = SIG_DFL};
+	struct sigaction on_pipe, on_file_size;
+	char **own = environ;
+
+	environ = make_environment(variables, count);
+	sigaction(SIGPIPE, &by_default, &on_pipe);
+	sigaction(SIGXFSZ, &by_default, &on_file_size);
+	execvp(words[0], (char *const *)words);
+	int failed = errno;
+	sigaction(SIGPIPE, &on_pipe, NULL);
+	sigaction(SIGXFSZ, &on_file_size, NULL);
+	free(environ);
+	environ = own;
+	(void)ary_fail_errno(err, failed, "cannot run %s", words[0]);
+	return ary_supervisor_exec_status(failed);
 }

@@ -4,7 +4,7 @@
 #include <stdio.h>
 
 #include "app/backup/file.h"
-#include "app/commands/export.h"
+#include "app/client/local_feed.h"
 #include "log/placement_map.h"
 
 /* Returns why the server has refused to resume a feed, with the 409 in TRANSFER. */
@@ -33,7 +33,7 @@ enum ary_status ary_backup_source_read(const struct ary_backup_source *source,
 	enum ary_status status;
 
 	if (source->store != NULL) {
-		status = ary_export_feed(source->store, query, visit, context, err);
+		status = ary_local_feed_get(source->store, query, visit, context, err);
 		return status == ARY_NOT_FOUND ? ARY_FORGOTTEN : status;
 	}
 	status = open_server(source, &changes.server, err);

@@ -21,7 +21,8 @@ struct ary_backup_source {
  * text in ERR, if VISIT returns false. CONFLICT if the store's ID is not that of QUERY. FORGOTTEN
  * if the store lacks changes after QUERY's revision. DIVERGED if that revision is of another
  * timeline. NOT_FOUND if the server awaits data. Other errors are those of ary_change_stream_get
- * and ary_export_feed. *BROKE_OFF_OUT (may be NULL) becomes true if a server's reply breaks off. */
+ * and ary_local_feed_get. *BROKE_OFF_OUT (may be NULL) becomes true if a server's reply
+ * breaks off. */
 ARY_MUST_CHECK enum ary_status ary_backup_source_read(const struct ary_backup_source *source,
 						      const struct ary_change_query *query,
 						      ary_change_visit visit, void *context,

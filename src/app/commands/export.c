@@ -8,6 +8,7 @@
 #include "app/commands/export.h"
 #include "app/client/local.h"
 #include "app/options/console.h"
+#include "app/variables/variables.h"
 #include "change/change.h"
 #include "env/input.h"
 #include "log/placement_map.h"
@@ -180,12 +181,16 @@ enum ary_exit ary_cmd_export(const struct ary_config *config)
 {
 	if (config->changes && *config->at != '\0')
 		return ary_complain(ARY_EXIT_USAGE, "--at and --changes exclude each other");
+	if (config->changes && *config->export_format != '\0')
+		return ary_complain(ARY_EXIT_USAGE, "--format and --changes exclude each other");
 	if (config->changes)
 		return ary_export_changes(config);
 	if (config->after != 0)
 		return ary_complain(ARY_EXIT_USAGE, "--after needs --changes");
 	if (config->store_id != 0)
 		return ary_complain(ARY_EXIT_USAGE, "--store needs --changes");
+	if (*config->export_format != '\0')
+		return ary_variables_export(config);
 	return config->on_server || *config->at != '\0' ? ary_export_sorted(config)
 							: export_directory(config);
 }

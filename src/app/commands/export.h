@@ -11,7 +11,6 @@
 #ifndef ARY_APP_COMMANDS_EXPORT_H
 #define ARY_APP_COMMANDS_EXPORT_H
 
-#include "app/client/change_stream.h"
 #include "app/command.h"
 #include "app/options/config.h"
 
@@ -22,13 +21,5 @@ enum ary_exit ary_export_sorted(const struct ary_config *config);
 
 /* Prints the changes of CONFIG's server or directory, as GET /changes sends them. */
 enum ary_exit ary_export_changes(const struct ary_config *config);
-
-/* Calls VISIT for each line that a server with STORE would send for QUERY, which is no watch and no
- * history query. CANCELLED, without a text in ERR, if VISIT returns false. Other errors are those
- * of ary_store_check_resume and ary_feed_next. */
-ARY_MUST_CHECK enum ary_status ary_export_feed(struct ary_store *store,
-					       const struct ary_change_query *query,
-					       ary_change_visit visit, void *context,
-					       struct ary_error *err);
 
 #endif

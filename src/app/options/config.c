@@ -198,6 +198,7 @@ static enum ary_status read_words(struct parser *parser, struct ary_error *err)
 			return ary_fail(err, ARY_INVALID, "type -- between KEY and COMMAND");
 		if (strcmp(word, "--") == 0) {
 			only_arguments = true;
+			config->arguments_before_dashes = config->argument_count;
 			continue;
 		}
 		if (strcmp(word, "--help") == 0 || strcmp(word, "-h") == 0) {

@@ -54,12 +54,14 @@ enum {
 	ARY_FOR_LOCK = 1 << 25,
 	ARY_FOR_BACKUP = 1 << 26,
 	ARY_FOR_RESTORE = 1 << 27,
+	ARY_FOR_RUN = 1 << 28,
 	/* These commands change a value without replacing it. */
 	ARY_FOR_UPDATE = ARY_FOR_INCR | ARY_FOR_EXPIRE | ARY_FOR_PATCH,
 	ARY_FOR_WRITE = ARY_FOR_SERVE | ARY_FOR_SET | ARY_FOR_RM | ARY_FOR_IMPORT | ARY_FOR_UNDO |
 			ARY_FOR_UPDATE | ARY_FOR_RESTORE,
 	ARY_FOR_STORE = ARY_FOR_WRITE | ARY_FOR_GET | ARY_FOR_LIST | ARY_FOR_COMPACT |
-			ARY_FOR_STATS | ARY_FOR_EXPORT | ARY_FOR_STAT | ARY_FOR_BACKUP,
+			ARY_FOR_STATS | ARY_FOR_EXPORT | ARY_FOR_STAT | ARY_FOR_BACKUP |
+			ARY_FOR_RUN,
 	/* These commands work on a directory or on a server. */
 	ARY_FOR_DATA = ARY_FOR_STORE & ~ARY_FOR_SERVE,
 	/* These commands send requests to a server. */
@@ -141,6 +143,7 @@ struct ary_config {
 	const char **arguments; /* the words that are not options; the array is owned, the
 				   * words are borrowed */
 	size_t argument_count;
+	size_t arguments_before_dashes; /* how many arguments precede `--`; 0 without that word */
 };
 
 /* A row of config.def. */

@@ -65,7 +65,9 @@ void ary_resources_apply(uint64_t command, struct ary_config *config)
 	ary_memory_set_limit(config->memory_bytes, uncapped_uses(config));
 	ary_pages_set_arenas(ary_budgets_arenas(config->memory_bytes, (unsigned)found.cpus));
 	ary_pages_retain_freed(ary_memory_cap(ARY_MEMORY_FREED));
-	if (config->memory_bytes > 0 && config->memory_bytes < HUGE_PAGES_LIMIT_BYTES_MIN)
+	/* The program that `run` executes would inherit this setting. */
+	if (command != ARY_FOR_RUN && config->memory_bytes > 0 &&
+	    config->memory_bytes < HUGE_PAGES_LIMIT_BYTES_MIN)
 		ary_pages_forbid_huge();
 	if (config->memory_bytes > 0)
 		ary_pressure_set_system(ary_resident_open());

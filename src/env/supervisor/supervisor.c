@@ -89,11 +89,16 @@ static _Noreturn void report(const struct watchdog *dog, struct ary_supervisor_r
 	_exit(0);
 }
 
+int ary_supervisor_exec_status(int os_errno)
+{
+	return os_errno == ENOENT || os_errno == ENOTDIR ? 127 : 126;
+}
+
 static _Noreturn void report_not_started(const struct watchdog *dog)
 {
 	report(dog, (struct ary_supervisor_result){
 			    .end = ARY_SUPERVISOR_NOT_STARTED,
-			    .code = errno == ENOENT || errno == ENOTDIR ? 127 : 126,
+			    .code = ary_supervisor_exec_status(errno),
 			    .os_errno = errno,
 		    });
 }

@@ -81,4 +81,7 @@ struct ary_supervisor_result ary_supervisor_result(void);
 /* Waits until the supervisor has ended. The signals have no effect afterwards. */
 void ary_supervisor_close(void);
 
+/* The exit status of a shell whose exec has failed with OS_ERRNO: 127 or 126. */
+int ary_supervisor_exec_status(int os_errno);
+
 #endif

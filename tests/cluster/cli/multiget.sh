@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
 # Promise: a multi-get on a follower is linearizable. Without a quorum it is refused, unless it asks
-# for consistency=stale.
+# for consistency=stale. `run` is linearizable there too.
 # Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
@@ -18,13 +18,18 @@ for number in 1 2 3; do
 	check "the follower answers" ask_retrying 200 "$both"
 	check "the follower has the batch" has body "\"b$number\".*\"a$number\""
 done
+wait_for expect 0 run --server "$follow_url" '' -- printenv a b
+printed 'a3\nb3\n'
 
 stop KILL "$leader"
 stop KILL "$other"
 "$aryavarth" get --server "$follow_url" a b 2>"$work/get.err" &
 getter=$!
+"$aryavarth" run --server "$follow_url" '' -- true 2>"$work/run.err" &
+runner=$!
 check "no quorum, no read" [ "$(curl -s -o "$work/body" -w '%{http_code}' "$both")" = 503 ]
 await_exit 3 $getter
+await_exit 3 $runner
 check "the command suggests its own option" has get.err 'latest writes; --stale reads'
 check "a stale read needs no quorum" ask_retrying 200 "$both&consistency=stale"
 check "the stale read has the values" has body '"b3".*"a3"'
