@@ -30,12 +30,13 @@ static const struct ary_command commands[] = {
 	  .usage = "KEY VALUE\n"
 		   "KEY - <FILE\n",
 	  .help = "store VALUE under KEY",
-	  .more = "If VALUE is -, the value is read from standard input. The command creates the "
-	    "directory if there is none, and prints nothing. When it exits with 0, the value is on "
-	    "disk, unless --durability says otherwise. If the response of a server gets lost, the "
-	    "command says that it is unknown whether the value was stored, and does not send it "
-	    "again.",
+	  .more = "If VALUE is -, the value is read from standard input. Before a VALUE that "
+	    "begins with a dash and is no number, type --. The command creates the directory if "
+	    "there is none, and prints nothing. When it exits with 0, the value is on disk, unless "
+	    "--durability says otherwise. If the response of a server gets lost, the command says "
+	    "that it is unknown whether the value was stored, and does not send it again.",
 	  .examples = "aryavarth set greeting 'hello, world'\n"
+		      "aryavarth set offset -5\n"
 		      "aryavarth set picture - <picture.png\n"
 		      "aryavarth set --ttl 12h --if-absent lock me\n"
 		      "aryavarth set --if-match 7 greeting 'hello again'\n",
@@ -83,22 +84,24 @@ static const struct ary_command commands[] = {
 			 "aryavarth stat 'two words'",
 	  .on_ok = "the key exists",
 	  .on_miss = "the key does not exist" },
-	{ .name = "rm", .bit = ARY_FOR_RM, .arguments = "[KEY]", .run = ary_cmd_rm,
-	  .arguments_max = 1,
+	{ .name = "rm", .bit = ARY_FOR_RM, .arguments = "[KEY...]", .run = ary_cmd_rm,
+	  .arguments_max = SIZE_MAX,
 	  .group = ARY_GROUP_KEYS,
-	  .usage = "KEY [--if-match SEQ]\n"
+	  .usage = "KEY...\n"
+		   "KEY --if-match SEQ\n"
 		   "--prefix PREFIX\n"
 		   "--all\n",
-	  .help = "delete KEY, or all keys with a prefix",
-	  .more = "For one KEY, prints nothing. With --prefix instead of KEY, prints 'deleted' and "
-	    "the number of keys, and exits with 0 even if there was none. A delete by prefix is "
+	  .help = "delete keys, by name or by prefix",
+	  .more = "Deletes each KEY in turn, and prints nothing. It names a missing key on "
+	    "standard error, and continues. With --prefix instead of KEY, prints 'deleted' and the "
+	    "number of keys, and exits with 0 even if there was none. A delete of several keys is "
 	    "not atomic: if it fails, run it again. If the token may write only a part of the "
-	    "prefix, that part is deleted, and the exit status is 3.",
-	  .examples = "aryavarth rm greeting\n"
+	    "prefix, that part is deleted, and the exit status is 3. 'aryavarth undo' brings "
+	    "deleted keys back.",
+	  .examples = "aryavarth rm greeting picture\n"
+		      "aryavarth rm --prefix session/ --dry-run\n"
 		      "aryavarth rm --prefix session/\n",
-	  .if_too_many = "rm deletes one key. A key with spaces needs quotes: aryavarth rm 'two "
-			 "words'",
-	  .on_ok = "the keys are deleted",
+	  .on_ok = "the keys are deleted, or with --dry-run would be",
 	  .on_miss = "a KEY does not exist, or the precondition of --if-match fails" },
 	{ .name = "incr", .bit = ARY_FOR_INCR, .arguments = "KEY [N]", .run = ary_cmd_incr,
 	  .arguments_min = 1, .arguments_max = 2,
@@ -147,14 +150,22 @@ static const struct ary_command commands[] = {
 	  .on_ok = "the value is changed",
 	  .on_miss = "the key does not exist, its value is not JSON, or the precondition of "
 	    "--if-match fails; nothing was changed" },
-	{ .name = "list", .bit = ARY_FOR_LIST, .arguments = "", .run = ary_cmd_list,
+	{ .name = "list", .bit = ARY_FOR_LIST, .arguments = "[PREFIX]", .run = ary_cmd_list,
+	  .arguments_max = 1,
 	  .group = ARY_GROUP_KEYS,
 	  .help = "print the keys, in byte order",
 	  .more = "Prints one key a line, byte for byte. A key may contain a newline itself; "
-	    "--json shows such keys unambiguously.",
-	  .examples = "aryavarth list --prefix user/ --limit 10\n",
-	  .if_too_many = "To list the keys that begin with a text: aryavarth list --prefix TEXT",
-	  .on_ok = "the keys are printed, or there is none" },
+	    "--json shows such keys unambiguously. --values is for people: it shows control "
+	    "characters as \\xNN, and only the size of a value that is binary or above 1 MiB. For "
+	    "scripts, add --json, or use 'aryavarth export'.",
+	  .examples = "aryavarth list user/ --limit 10\n"
+		      "aryavarth list --contains port\n"
+		      "aryavarth list app/ --values\n",
+	  .if_too_many = "list takes one prefix. One with spaces needs quotes: aryavarth list 'two "
+	    "words'",
+	  .on_ok = "the keys are printed, or there is none",
+	  .on_failure = "--values --json has left out a value above 1 MiB, or the store or the "
+	    "server has failed or refused" },
 	{ .name = "compact", .bit = ARY_FOR_COMPACT, .arguments = "", .run = ary_cmd_compact,
 	  .group = ARY_GROUP_SERVER,
 	  .help = "free the disk space of old values",
@@ -415,7 +426,7 @@ static const struct ary_command commands[] = {
 	{ .name = "places", .bit = ARY_FOR_PLACEMENT, .arguments = "[URLS|PREFIX]",
 	  .run = ary_cmd_placement, .arguments_max = 1,
 	  .group = ARY_GROUP_CLUSTER,
-	  .usage = "\n"
+	  .usage = "[--json]\n"
 		   "--plan [--to URL]\n"
 		   "--repair [--force]\n"
 		   "--set ID URLS\n"

@@ -69,10 +69,10 @@ expect 0 get key3
 printed 'Key not found'
 
 # Wrong numbers of arguments, and unknown words.
-for words in get 'stat a b' set 'set a' 'set a b c' rm 'rm a b' 'list a' 'compact a' \
+for words in get 'stat a b' set 'set a' 'set a b c' rm 'list a b' 'compact a' \
 	'stats a' 'verify a' 'export a' import 'health a' 'version a' 'serve a' \
 	'help a b' nonsense 'help nonsense' '--nonsense' '-x' 'get -x' \
-	'get --nonsense k' 'get k --dir' 'get k --listen 1' 'set k -1'; do
+	'get --nonsense k' 'get k --dir' 'get k --listen 1' 'set k -x'; do
 	# shellcheck disable=SC2086
 	expect 2 $words
 	printed ''

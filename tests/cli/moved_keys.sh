@@ -20,6 +20,18 @@ printed '2\n'
 expect 0 expire --server "$url_a" p/away/n 1h
 expect 0 stat --server "$url_a" p/away/n
 check "stat shows the expiry" grep -q '^expires 2' out
+expect 0 list --server "$url_a" p/ --values
+printed 'p/away/n\t2\np/here\t1\n'
+expect 0 rm --server "$url_a" --dry-run --all
+printed 'would delete p/away/n\nwould delete p/here\n'
+expect 0 rm --server "$url_b" --dry-run p/away/n p/here
+printed 'would delete p/away/n\nwould delete p/here\n'
+expect 0 places --server "$url_a" --json
+equals "the owners" "$(jq -c '[.ok, (.prefixes[] | .prefix, .server), .prefixes[1].keys]' out)" \
+	"[true,\"\",\"$url_a\",\"p/away/\",\"$url_b\",1]"
+equals "the shards" "$(jq '[.prefixes[] | .shard, [.server]] == [.shards[] | .id, .addresses] and
+	all(.shards[]; .bytes > 0 and .free_bytes > 0 and .spare == false)' out)" true
+expect 2 places --server "$url_a" --json --repair
 expect 0 rm --server "$url_a" --prefix p/away/
 printed 'deleted 1\n'
 
@@ -37,9 +49,14 @@ expect 0 set --server "$url_a" p/away/n 1
 expect 0 rm --server "$url_b" --prefix p/
 printed 'deleted 2\n'
 expect 0 set --server "$url_a" p/here 1
+expect 0 set --server "$url_a" p/away/n 1
+expect 0 rm --server "$url_a" p/here p/away/n
+expect 0 set --server "$url_a" p/here 1
 stop TERM a
+expect 1 places --server "$url_b" --json
+equals "the report without a shard" "$(jq -c '[.ok, (.shards | length)]' out)" '[false,1]'
 place=--dir=$work/storea
 refused 'get p/here p/away/n' 'rm --prefix p/' 'rm --all' 'stat p/away/n' 'incr p/away/n' \
-	'expire p/away/n 1h'
+	'expire p/away/n 1h' 'rm --dry-run p/away/n' 'rm --dry-run --prefix p/'
 expect 0 get "$place" p/here
 finish

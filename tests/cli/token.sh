@@ -97,6 +97,16 @@ check "a busy file counts" wait_for is_withdrawn
 touch enough
 wait $changing
 check "no token in the messages" [ "$(count -e "$token" -e "$(cat other.token)" serve)" -eq 0 ]
+
+# The error for a missing final newline has the command that mends the file.
+printf 'anyone read -' >>second/tokens
+check "the log has the command" wait_for grep -q "tokens_refused.*: echo >> 'link'" serve
 stop_server TERM
+odd="~ it's \$HOME \"ä\" \\ $(printf '%0220d' 0)"
+printf 'anyone read -' >"$odd"
+expect 2 serve --tokens "$odd"
+complained 'line 1: the newline at its end is missing'
+tail -n 1 err | sh
+equals "the lines of the mended file" "$(wc -l <"$odd")" 1
 
 finish

@@ -70,7 +70,7 @@ expect 2 --dir
 complained '--dir needs a value'
 expect 2 --dir store
 complained 'a command is missing'
-expect 2 set k -1
+expect 2 set k -x
 complained 'type -- before it'
 
 # Too few and too many words.
@@ -84,8 +84,12 @@ expect 2 set a b c
 complained "too many arguments. .*quotes"
 expect 2 serve store
 complained 'too many arguments. .* aryavarth serve --dir DIR$'
-expect 2 list prefix
-complained 'aryavarth list --prefix TEXT'
+expect 2 list two words
+complained "aryavarth list 'two words'"
+expect 2 list a --prefix b
+complained 'not both'
+expect 2 watch --prefix a --prefix b
+complained 'give one --prefix'
 expect 2 import
 complained 'aryavarth import -$'
 check "nothing was made" [ ! -e data ]

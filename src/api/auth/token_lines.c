@@ -374,9 +374,7 @@ static enum ary_status read_lines(struct ary_bytes text, struct ary_token_lines 
 			continue;
 		/* The last line may be truncated, and a truncated prefix would grant more keys. */
 		if (is_cut && !ary_bytes_are_utf16(rest))
-			return ary_fail(err, ARY_INVALID,
-					"line %" PRIu64
-					": the newline at its end is missing, and maybe more",
+			return ary_fail(err, ARY_INVALID, "line %" PRIu64 ": " ARY_TOKEN_LINES_CUT,
 					number);
 		line = add_line(lines);
 		if (line == NULL)

@@ -9,6 +9,9 @@
 #include "api/auth/tokens.h"
 #include "base/status.h"
 
+/* The error for a last line without a newline. */
+#define ARY_TOKEN_LINES_CUT "the newline at its end is missing, and maybe more"
+
 enum { ARY_ISSUER_NAME_BYTES_MAX = 64 };
 
 enum ary_line_kind { ARY_LINE_ANYONE, ARY_LINE_TOKEN, ARY_LINE_JWT, ARY_LINE_ISSUER };

@@ -144,7 +144,7 @@ static enum ary_status send_change(struct ary_connection *remote, const struct a
 	char ttl[TTL_FIELD_BYTES];
 	char condition[ARY_CONDITION_FIELD_BYTES];
 	struct ary_transfer_request request = {
-		.method = change->op == ARY_CHANGE_SET ? ARY_PUT : ARY_DELETE,
+		.method = ARY_PUT,
 		.body = change->value,
 		.source = input != NULL ? read_input : NULL,
 		.source_context = input,
@@ -201,7 +201,7 @@ enum ary_exit ary_remote_write(const struct ary_config *config, const struct ary
 		code = ary_connection_report_change(&remote, change, NULL,
 						    remote.transfer.source_failed ? &input.err
 										  : &err);
-	else if (change->op == ARY_CHANGE_SET && !was_stored_by_ours(&remote, change->key))
+	else if (!was_stored_by_ours(&remote, change->key))
 		code = ary_connection_report_foreign(&remote);
 	ary_connection_close(&remote);
 	return code;
@@ -374,10 +374,14 @@ static enum ary_status list_page(const struct ary_config *config, struct listing
 	struct ary_connection *remote = listing->remote;
 	struct ary_transfer_request request = {
 		.method = ARY_GET,
-		.fields = {"Accept: application/x-ndjson", "Prefer: keys-only"},
+		.fields = {"Accept: application/x-ndjson",
+			   config->values ? NULL : "Prefer: keys-only"},
 	};
 	enum ary_status status;
 
+	if (config->values)
+		ary_connection_add(remote, "include",
+				   ary_bytes_of(config->json ? "meta,value" : "value"));
 	ary_connection_add_number(remote, "limit", (int64_t)limit);
 	ary_connection_add(remote, "prefix", ary_bytes_of(config->prefix));
 	ary_connection_add(remote, "next", ary_buf_view(&listing->next));
@@ -392,7 +396,8 @@ static enum ary_status list_page(const struct ary_config *config, struct listing
 }
 
 enum ary_exit ary_remote_list(const struct ary_config *config, ary_store_visit visit,
-			      bool (*end_page)(void *context), void *context)
+			      bool (*end_page)(void *context, struct ary_bytes lines),
+			      void *context)
 {
 	struct ary_error err = {.status = ARY_OK};
 	struct ary_connection remote;
@@ -406,7 +411,9 @@ enum ary_exit ary_remote_list(const struct ary_config *config, ary_store_visit v
 	do {
 		status = list_page(config, &listing, left < PAGE_KEYS ? left : PAGE_KEYS, &err);
 		left -= listing.keys < left ? listing.keys : left;
-	} while (status == ARY_OK && end_page(context) && listing.next.size > 0 && left > 0);
+	} while (status == ARY_OK &&
+		 (end_page == NULL || end_page(context, ary_buf_view(&remote.page))) &&
+		 listing.next.size > 0 && left > 0);
 	if (status != ARY_OK && status != ARY_CANCELLED)
 		code = report_failed_read(&remote, feature_of_read(config), &err);
 	ary_buf_release(&listing.next);

@@ -25,7 +25,7 @@ enum ary_exit ary_remote_versions(const struct ary_config *config, struct ary_by
 enum ary_exit ary_remote_multiget(const struct ary_config *config, bool with_value,
 				  struct ary_buf *out);
 
-/* Sends CHANGE, a Set or Rm, to the server. Only these fields are sent: op, key, value, content
+/* Sends CHANGE, a Set, to the server. Only these fields are sent: key, value, content
  * type, `ttl_s` and `if_seq`. With IS_STREAMED, the value continues on standard input, and is sent
  * as it is read. If CONFIG has --ttl none, the server's default TTL does not apply. */
 enum ary_exit ary_remote_write(const struct ary_config *config, const struct ary_change *change,
@@ -41,10 +41,12 @@ enum ary_exit ary_remote_remove_prefix(const struct ary_config *config, uint64_t
 enum ary_exit ary_remote_compact(const struct ary_config *config, struct ary_compaction_report *out,
 				 uint64_t *history_bytes_out);
 
-/* Calls VISIT for each key that begins with CONFIG's `prefix`, for at most `limit` keys, and
- * END_PAGE after each page. Either function may return false to end the listing. */
+/* Calls VISIT for each key that begins with CONFIG's `prefix`, for at most `limit` keys. Calls
+ * END_PAGE, which may be NULL, after each page, with its JSON LINES. With --values, the lines have
+ * the values. Either function may return false to end the listing. */
 enum ary_exit ary_remote_list(const struct ary_config *config, ary_store_visit visit,
-			      bool (*end_page)(void *context), void *context);
+			      bool (*end_page)(void *context, struct ary_bytes lines),
+			      void *context);
 
 /* Sets *OUT to the server's statistics, and TEXT_OUT to the JSON of the reply. TEXT_OUT must be
  * empty; the caller owns it afterwards. */

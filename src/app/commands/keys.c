@@ -8,6 +8,7 @@
 #include "app/client/local.h"
 #include "app/client/remote.h"
 #include "app/command.h"
+#include "app/commands/list_values.h"
 #include "app/commands/multiget.h"
 #include "app/options/console.h"
 #include "log/json_string.h"
@@ -152,6 +153,8 @@ enum ary_exit ary_cmd_get(const struct ary_config *config)
  * locked while the keys are visited. `last` is the cursor for the next page. */
 struct page {
 	bool json;
+	bool with_values; /* list_values.h prints the keys, and `text` stays empty */
+	bool lacks_value;
 	uint64_t keys;
 	struct ary_buf text;
 	struct ary_buf last;
@@ -170,7 +173,9 @@ static bool append_key(void *context, struct ary_bytes key, uint64_t seq)
 	struct page *page = context;
 	bool fits;
 
-	if (page->json)
+	if (page->with_values)
+		fits = true;
+	else if (page->json)
 		fits = append_key_json(&page->text, key, seq);
 	else
 		fits = ary_buf_append(&page->text, key) &&
@@ -181,10 +186,13 @@ static bool append_key(void *context, struct ary_bytes key, uint64_t seq)
 	return !page->failed;
 }
 
-static bool print_page(void *context)
+/* LINES is the page as a server has sent it, or empty. */
+static bool print_page(void *context, struct ary_bytes lines)
 {
 	struct page *page = context;
 
+	if (page->with_values && !ary_list_values_print(lines, page->json))
+		page->lacks_value = true;
 	ary_console_write(ary_buf_view(&page->text));
 	page->keys = 0;
 	page->text.size = 0;
@@ -219,12 +227,17 @@ static void print_local_keys(struct ary_store *store, const struct ary_config *c
 	uint64_t wanted;
 
 	do {
-		wanted = left < LIST_PAGE_KEYS ? left : LIST_PAGE_KEYS;
+		/* A value cannot be read while the index is locked, so its page has one key. */
+		wanted = page->with_values ? 1 : ary_min_u64(left, LIST_PAGE_KEYS);
 		local.visited = 0;
 		ary_store_list(store, ary_bytes_of(config->prefix), ary_buf_view(&page->last),
 			       wanted, append_local_key, &local);
 		left -= page->keys;
-	} while (print_page(page) && !page->failed && local.visited == wanted && left > 0);
+		if (page->with_values && page->keys > 0 && !page->failed &&
+		    !ary_list_values_print_local(store, ary_buf_view(&page->last), page->json))
+			page->lacks_value = true;
+	} while (print_page(page, ary_bytes_of("")) && !page->failed && local.visited == wanted &&
+		 left > 0);
 }
 
 static enum ary_exit list_locally(const struct ary_config *config, struct page *page)
@@ -241,12 +254,14 @@ static enum ary_exit list_locally(const struct ary_config *config, struct page *
 
 enum ary_exit ary_cmd_list(const struct ary_config *config)
 {
-	struct page page = {.json = config->json};
+	struct page page = {.json = config->json, .with_values = config->values};
 	enum ary_exit code = config->on_server
 				     ? ary_remote_list(config, append_key, print_page, &page)
 				     : list_locally(config, &page);
 
 	ary_buf_release(&page.text);
 	ary_buf_release(&page.last);
+	if (page.lacks_value)
+		code = ARY_EXIT_STORE;
 	return page.failed ? ary_complain(ARY_EXIT_STORE, "out of memory") : code;
 }

@@ -144,18 +144,24 @@ static enum ary_exit print_json(struct ary_bytes key, struct ary_bytes line)
 	return ARY_EXIT_OK;
 }
 
-static enum ary_exit print_json_with_value(struct ary_bytes key, struct ary_bytes line)
+enum ary_exit ary_multiget_print_item(struct ary_bytes key, struct ary_bytes line,
+				      const struct ary_reply *item)
 {
-	struct ary_reply item = ary_reply_parse(line);
-	bool has_value = ary_reply_has(&item, "value") || ary_reply_has(&item, "value_b64");
-
-	ary_reply_release(&item);
 	(void)print_json(key, line);
-	if (has_value)
+	if (ary_reply_has(item, "value") || ary_reply_has(item, "value_b64"))
 		return ARY_EXIT_OK;
 	(void)ary_console_flush();
 	(void)ary_console_miss("Value left out for its size (get it alone, without --json)", key);
 	return ARY_EXIT_STORE;
+}
+
+static enum ary_exit print_json_with_value(struct ary_bytes key, struct ary_bytes line)
+{
+	struct ary_reply item = ary_reply_parse(line);
+	enum ary_exit code = ary_multiget_print_item(key, line, &item);
+
+	ary_reply_release(&item);
+	return code;
 }
 
 static enum ary_exit print_attributes(struct ary_bytes key, struct ary_bytes line)

@@ -9,6 +9,7 @@
 #include "api/proxy/await_data.h"
 #include "app/client/shard.h"
 #include "app/command.h"
+#include "app/commands/placement_json.h"
 #include "app/options/console.h"
 #include "app/shards/balance_script.h"
 #include "app/shards/desired_map.h"
@@ -101,15 +102,14 @@ static bool count_keys(struct ary_shard_client *shard, struct ary_bytes prefix, 
 	return ary_sizes_count(shard, prefix, false, out, &err) == ARY_OK;
 }
 
-/* Prints the table row for PREFIX and its owner SHARD. False: SHARD awaits data. */
-static bool print_owner(struct ary_shard_client *shard, struct ary_bytes prefix,
-			struct total *total)
+/* KEYS is NULL if their number is unknown. */
+static void print_row(const struct ary_shard_client *shard, struct ary_bytes prefix,
+		      const uint64_t *keys)
 {
 	const struct ary_placement *placement = ary_shard_lookup(shard, prefix);
-	struct ary_sizes sizes;
 
-	if (count_keys(shard, prefix, total, &sizes))
-		printf("%12" PRIu64, sizes.keys);
+	if (keys != NULL)
+		printf("%12" PRIu64, *keys);
 	else
 		printf("%12s", "-");
 	printf("  %-32s  ", shard->server.url.base);
@@ -120,6 +120,20 @@ static bool print_owner(struct ary_shard_client *shard, struct ary_bytes prefix,
 	if (placement != NULL && placement->to.size > 0)
 		printf("  moves to %s", (const char *)placement->to.data);
 	putchar('\n');
+}
+
+/* Prints the table row for PREFIX and its owner SHARD, or adds it to JSON if that is not NULL.
+ * False: SHARD awaits data. */
+static bool print_owner(struct ary_shard_client *shard, struct ary_bytes prefix,
+			struct total *total, struct ary_placement_json *json)
+{
+	struct ary_sizes sizes;
+	const uint64_t *keys = count_keys(shard, prefix, total, &sizes) ? &sizes.keys : NULL;
+
+	if (json != NULL)
+		ary_placement_json_add_prefix(json, prefix, shard, keys);
+	else
+		print_row(shard, prefix, keys);
 	if (!ary_reply_is(&shard->transfer.reply, ARY_PROBLEM_AWAITING_DATA))
 		return true;
 	ary_warn("%s: %s", shard->server.url.base,
@@ -129,7 +143,7 @@ static bool print_owner(struct ary_shard_client *shard, struct ary_bytes prefix,
 
 /* Prints the owners of PREFIX, and an error unless there is exactly one. False: there is not. */
 static bool print_owners(const struct ary_topology *topology, struct ary_bytes prefix,
-			 struct total *totals)
+			 struct total *totals, struct ary_placement_json *json)
 {
 	size_t owners = 0;
 	bool has_data = true;
@@ -137,7 +151,7 @@ static bool print_owners(const struct ary_topology *topology, struct ary_bytes p
 	for (size_t i = 0; i < topology->count; i++) {
 		if (!ary_topology_owns(topology, topology->shards[i], prefix))
 			continue;
-		has_data = print_owner(topology->shards[i], prefix, &totals[i]) && has_data;
+		has_data = print_owner(topology->shards[i], prefix, &totals[i], json) && has_data;
 		owners++;
 	}
 	if (owners == 1)
@@ -171,18 +185,21 @@ static bool was_printed(const struct ary_topology *topology, size_t count, struc
 }
 
 /* Prints the table of owners. Returns whether each prefix has exactly one. */
-static bool print_table(const struct ary_topology *topology, struct total *totals)
+static bool print_table(const struct ary_topology *topology, struct total *totals,
+			struct ary_placement_json *json)
 {
-	printf("%12s  %-32s  prefix\n", "keys", "live at");
-	bool is_fine = print_owners(topology, (struct ary_bytes){NULL, 0}, totals);
+	if (json == NULL)
+		printf("%12s  %-32s  prefix\n", "keys", "live at");
+	bool is_fine = print_owners(topology, (struct ary_bytes){NULL, 0}, totals, json);
 
 	for (size_t i = 0; i < topology->count; i++) {
 		const struct ary_placement_map *map = &topology->shards[i]->map;
 
 		for (size_t j = 0; j < map->count; j++)
 			if (!was_printed(topology, i, map->all[j].prefix))
-				is_fine = print_owners(topology, map->all[j].prefix, totals) &&
-					  is_fine;
+				is_fine =
+					print_owners(topology, map->all[j].prefix, totals, json) &&
+					is_fine;
 	}
 	return is_fine;
 }
@@ -201,6 +218,11 @@ static void print_shards(const struct ary_topology *topology)
 		free(urls);
 		ary_address_set_release(&addresses);
 	}
+}
+
+static bool knows_bytes(const struct ary_shard_client *shard, const struct total *total)
+{
+	return !total->is_unknown && !ary_ownership_is_restored(shard);
 }
 
 static void print_bytes(bool is_known, uint64_t bytes)
@@ -224,14 +246,29 @@ static void print_sizes(const struct ary_topology *topology, const struct total 
 		bool knows_disk = ary_sizes_free_disk(shard, &addresses, &space);
 		ary_address_set_release(&addresses);
 		printf("%-32s", shard->server.url.base);
-		print_bytes(!totals[i].is_unknown && !ary_ownership_is_restored(shard),
-			    totals[i].bytes);
+		print_bytes(knows_bytes(shard, &totals[i]), totals[i].bytes);
 		print_bytes(knows_disk, space.free_bytes);
 		putchar('\n');
 	}
 }
 
-static bool check_topology(const struct ary_topology *topology)
+/* IS_FINE is the result of the checks so far. */
+static enum ary_exit print_json(const struct ary_topology *topology, struct total *totals,
+				bool is_fine)
+{
+	struct ary_placement_json json = {.lacks_memory = false};
+
+	is_fine = print_table(topology, totals, &json) && is_fine;
+	for (size_t i = 0; i < topology->count; i++)
+		ary_placement_json_add_shard(&json, topology, i,
+					     knows_bytes(topology->shards[i], &totals[i])
+						     ? &totals[i].bytes
+						     : NULL,
+					     is_fine && ary_ownership_is_spare(topology, i));
+	return ary_placement_json_finish(&json, is_fine);
+}
+
+static enum ary_exit check_topology(const struct ary_topology *topology)
 {
 	struct total totals[ARY_TOPOLOGY_SHARDS_MAX] = {{.bytes = 0}};
 	struct ary_error err;
@@ -244,13 +281,15 @@ static bool check_topology(const struct ary_topology *topology)
 		is_fine = check_routes(topology, topology->shards[i]) && is_fine;
 	}
 	ary_stale_routes_report(topology);
-	is_fine = print_table(topology, totals) && is_fine;
+	if (topology->config->placement_json)
+		return print_json(topology, totals, is_fine);
+	is_fine = print_table(topology, totals, NULL) && is_fine;
 	if (topology->count > 1 || topology->shards[0]->map.count > 0)
 		print_shards(topology);
 	print_sizes(topology, totals);
 	if (is_fine)
 		ary_ownership_print_spare(topology);
-	return is_fine;
+	return is_fine ? ARY_EXIT_OK : ARY_EXIT_MISS;
 }
 
 static enum ary_exit print_plan(const struct ary_topology *topology)
@@ -273,9 +312,13 @@ static enum ary_exit show(const struct ary_config *config)
 		if (config->plan)
 			code = print_plan(&topology);
 		else
-			code = check_topology(&topology) ? ARY_EXIT_OK : ARY_EXIT_MISS;
+			code = check_topology(&topology);
 	} else {
-		code = ary_complain(ARY_EXIT_MISS, "%s", err.text);
+		struct ary_placement_json nothing = {.lacks_memory = false};
+
+		ary_warn("%s", err.text);
+		code = config->placement_json ? ary_placement_json_finish(&nothing, false)
+					      : ARY_EXIT_MISS;
 	}
 	ary_topology_close(&topology);
 	return code;
@@ -329,6 +372,11 @@ enum ary_exit ary_cmd_placement(const struct ary_config *config)
 	if (config->plan && (needs_urls || config->repair || names_winner))
 		return ary_complain(ARY_EXIT_USAGE,
 				    "--plan excludes --repair, --set, --replace and --winner");
+	if (config->placement_json &&
+	    (config->plan || needs_urls || config->repair || names_winner))
+		return ary_complain(
+			ARY_EXIT_USAGE,
+			"--json excludes --plan, --repair, --set, --replace and --winner");
 	if (names_winner)
 		return ary_resolve_run(config);
 	if (config->set_shard != 0 && config->replace_shard != 0)

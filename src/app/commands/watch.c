@@ -146,6 +146,7 @@ static void back_off(const struct ary_change_stream *changes, uint64_t *pause_ms
 static enum ary_status follow(struct watch *watch, struct ary_error *err)
 {
 	struct ary_change_query query = {
+		.prefix = ary_bytes_of(watch->config->prefix),
 		.follow = true,
 		.store_id = watch->config->store_id,
 		.should_stop = *watch->config->exec ? NULL : is_output_closed,
@@ -154,8 +155,6 @@ static enum ary_status follow(struct watch *watch, struct ary_error *err)
 	enum ary_status status;
 	bool reported = false;
 
-	if (watch->config->argument_count > 0)
-		query.prefix = ary_bytes_of(watch->config->arguments[0]);
 	for (;;) {
 		query.after = watch->after;
 		query.timeline = watch->timeline;

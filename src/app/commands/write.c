@@ -7,9 +7,11 @@
 #include "app/client/local.h"
 #include "app/client/remote.h"
 #include "app/command.h"
+#include "app/commands/rm_keys.h"
 #include "app/options/key_arguments.h"
 #include "app/options/console.h"
 #include "change/change.h"
+#include "log/placement_map.h"
 #include "store/import/importer.h"
 
 /* Values that are longer than this are read and stored in parts. */
@@ -106,7 +108,7 @@ static enum ary_status write_input(const struct ary_config *config, struct ary_s
 static enum ary_exit write_locally(const struct ary_config *config, const struct ary_change *change,
 				   struct ary_buf *head)
 {
-	bool may_create = change->op == ARY_CHANGE_SET && change->if_seq == 0;
+	bool may_create = change->if_seq == 0;
 	struct ary_write write = ary_write_of(change);
 	struct ary_store *store;
 	enum ary_exit code =
@@ -218,20 +220,34 @@ static enum ary_exit sweep(struct ary_store *store, struct ary_bytes prefix, uin
 	return ARY_EXIT_OK;
 }
 
+static bool preview_key(void *context, struct ary_bytes key, uint64_t seq)
+{
+	(void)context;
+	(void)seq;
+	/* A delete by prefix spares the placement map. */
+	if (!ary_bytes_equal(key, ary_bytes_of(ARY_PLACEMENT_KEY)))
+		ary_rm_keys_preview(key);
+	return ary_console_good();
+}
+
 static enum ary_exit remove_prefix_locally(const struct ary_config *config, uint64_t *deleted_out)
 {
 	struct ary_bytes prefix = ary_bytes_of(config->prefix);
 	struct ary_store *store;
-	enum ary_exit code = ary_local_open(config, ARY_LOCAL_WRITE, &store);
+	enum ary_exit code = ary_local_open(config,
+					    config->rm_dry_run ? ARY_LOCAL_READ : ARY_LOCAL_WRITE,
+					    &store);
 
 	if (code != ARY_EXIT_OK)
 		return code;
 	if (!ary_local_owns(store, prefix))
 		code = ary_complain(ARY_EXIT_STORE, "nothing was deleted, because other shards own "
 						    "some of these keys; use --server");
+	else if (config->rm_dry_run)
+		ary_store_list(store, prefix, ary_bytes_of(""), UINT64_MAX, preview_key, NULL);
 	else
 		code = sweep(store, prefix, deleted_out);
-	if (code == ARY_EXIT_OK)
+	if (code == ARY_EXIT_OK && !config->rm_dry_run)
 		ary_local_compact_if_due(store, config);
 	return ary_local_close(store, code);
 }
@@ -247,23 +263,21 @@ static enum ary_exit remove_prefix(const struct ary_config *config)
 	if (*config->prefix == '\0' && !config->all)
 		return ary_complain(ARY_EXIT_USAGE,
 				    "an empty prefix deletes all keys; to do that, add --all");
+	if (config->on_server && config->rm_dry_run)
+		return ary_remote_list(config, preview_key, NULL, NULL);
 	code = config->on_server ? ary_remote_remove_prefix(config, &deleted)
 				 : remove_prefix_locally(config, &deleted);
-	if (code == ARY_EXIT_OK)
+	if (code == ARY_EXIT_OK && !config->rm_dry_run)
 		printf("deleted %" PRIu64 "\n", deleted);
 	return code;
 }
 
 enum ary_exit ary_cmd_rm(const struct ary_config *config)
 {
-	struct ary_change rm = {.op = ARY_CHANGE_RM};
-	enum ary_exit code;
-
 	if (config->is_set[ARY_OPTION_prefix] || config->all)
 		return remove_prefix(config);
 	if (config->argument_count == 0)
 		return ary_complain(ARY_EXIT_USAGE,
 				    "rm: an argument is missing. Give a KEY, or --prefix PREFIX");
-	code = ary_key_arguments_read(config, &rm);
-	return code == ARY_EXIT_OK ? write_one(config, &rm, NULL) : code;
+	return ary_rm_keys(config);
 }

@@ -171,11 +171,12 @@ static enum ary_status read_option(struct parser *parser, const char *word, stru
 	return assign(&options[at], flag, value, parser->config, err);
 }
 
-/* Whether WORD, which begins with a dash, is the negative N of `incr KEY N`. */
-static bool is_negative_amount(const struct parser *parser, const char *word)
+/* Whether WORD, which begins with a dash, is a negative number after the KEY of set or incr. */
+static bool is_negative_value(const struct parser *parser, const char *word)
 {
-	return parser->command == ARY_FOR_INCR && parser->config->argument_count == 1 &&
-	       isdigit((unsigned char)word[1]);
+	return parser->command & (ARY_FOR_SET | ARY_FOR_INCR) &&
+	       parser->config->argument_count == 1 &&
+	       isdigit((unsigned char)word[word[1] == '.' ? 2 : 1]);
 }
 
 /* Reads all words. `-` alone is an argument, and so is every word after `--`. */
@@ -189,7 +190,7 @@ static enum ary_status read_words(struct parser *parser, struct ary_error *err)
 		const char *word = parser->words[parser->next++];
 
 		if (only_arguments || word[0] != '-' || word[1] == '\0' ||
-		    is_negative_amount(parser, word)) {
+		    is_negative_value(parser, word)) {
 			config->arguments[config->argument_count++] = word;
 			continue;
 		}
@@ -215,6 +216,22 @@ static enum ary_status read_words(struct parser *parser, struct ary_error *err)
 		if (status != ARY_OK)
 			return status;
 	}
+	return ARY_OK;
+}
+
+/* Makes the argument of list and watch their --prefix. */
+static enum ary_status read_prefix_argument(struct parser *parser, struct ary_error *err)
+{
+	struct ary_config *config = parser->config;
+
+	if (parser->command == ARY_FOR_WATCH && config->is_repeated[ARY_OPTION_prefix])
+		return ary_fail(err, ARY_INVALID, "give one --prefix; run watch once for each");
+	if (!(parser->command & (ARY_FOR_LIST | ARY_FOR_WATCH)) || config->argument_count == 0)
+		return ARY_OK;
+	if (parser->given[ARY_OPTION_prefix])
+		return ary_fail(err, ARY_INVALID, "give PREFIX or --prefix, not both");
+	parser->given[ARY_OPTION_prefix] = true;
+	config->prefix = config->arguments[0];
 	return ARY_OK;
 }
 
@@ -342,6 +359,8 @@ enum ary_status ary_config_load(uint64_t command, int count, char *const *words,
 
 	config.arguments = ary_alloc(((size_t)count + 1) * sizeof(*config.arguments));
 	status = read_words(&parser, err);
+	if (status == ARY_OK && !config.help)
+		status = read_prefix_argument(&parser, err);
 	if (status == ARY_OK && !config.help)
 		status = choose_store(&parser, err);
 	if (status == ARY_OK && !config.help)

@@ -7,7 +7,7 @@
 #include "base/etag.h"
 #include "base/number.h"
 
-static enum ary_exit check_key(const struct ary_config *config, struct ary_bytes key)
+enum ary_exit ary_key_arguments_check(const struct ary_config *config, struct ary_bytes key)
 {
 	if (key.size == 0)
 		return ary_complain(ARY_EXIT_USAGE, "a key has at least one byte");
@@ -45,6 +45,6 @@ enum ary_exit ary_key_arguments_read(const struct ary_config *config, struct ary
 	enum ary_exit code;
 
 	out->key = ary_bytes_of(config->arguments[0]);
-	code = check_key(config, out->key);
+	code = ary_key_arguments_check(config, out->key);
 	return code == ARY_EXIT_OK ? read_precondition(config, out) : code;
 }

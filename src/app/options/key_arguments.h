@@ -12,4 +12,7 @@
  * to that of --if-match or --if-absent. Fails with ARY_EXIT_USAGE if one of them is invalid. */
 enum ary_exit ary_key_arguments_read(const struct ary_config *config, struct ary_change *out);
 
+/* Fails with ARY_EXIT_USAGE if KEY is empty, or too long for CONFIG's directory. */
+enum ary_exit ary_key_arguments_check(const struct ary_config *config, struct ary_bytes key);
+
 #endif

@@ -30,12 +30,6 @@ static bool note_key(void *context, struct ary_bytes key, uint64_t seq)
 	return true;
 }
 
-static bool go_on(void *context)
-{
-	(void)context;
-	return true;
-}
-
 /* Refuses a target that has keys which MAP gives to other shards. */
 static enum ary_exit check_foreign_keys(const struct ary_config *config, struct ary_store *store,
 					const struct ary_placement_map *map)
@@ -47,7 +41,7 @@ static enum ary_exit check_foreign_keys(const struct ary_config *config, struct 
 	if (store != NULL)
 		ary_store_list(store, all, all, UINT64_MAX, note_key, &keys);
 	else
-		code = ary_remote_list(config, note_key, go_on, &keys);
+		code = ary_remote_list(config, note_key, NULL, &keys);
 	if (code != ARY_EXIT_OK || keys.count == 0)
 		return code;
 	return ary_complain(

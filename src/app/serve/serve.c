@@ -535,7 +535,7 @@ static enum ary_status open_files(struct serve *serve, struct ary_error *err)
 	status = ary_secret_file_check("--tokens", config->tokens, err);
 	if (status == ARY_OK && *config->tokens != '\0' &&
 	    ary_token_file_open(&serve->token_file, config->tokens, config->dir, err) != ARY_OK)
-		status = ary_error_wrap(err, ARY_INVALID, "--tokens %s", config->tokens);
+		status = ary_error_wrap(err, ARY_INVALID, "--tokens %.160s", config->tokens);
 	if (status == ARY_OK && *config->peers != '\0')
 		status = ary_cluster_options_read(config, &serve->cluster_options, err);
 	if (status == ARY_OK)
@@ -568,7 +568,7 @@ static enum ary_exit serve_once(const struct ary_config *config, struct ary_prob
 			continue;
 		ary_signals_stop(&serve.signals);
 		return serve.was_open ? log_stopped(&serve, true)
-				      : ary_complain(ARY_EXIT_USAGE, "%s", err.text);
+				      : ary_token_file_complain(config->tokens, &err);
 	}
 	enum ary_exit code = run_server(&serve);
 	*again = code == ARY_EXIT_OK && atomic_load(&serve.must_restart);

@@ -1,8 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 #include "app/serve/token_file.h"
 
+#include <stdio.h>
 #include <string.h>
 
+#include "api/auth/token_lines.h"
+#include "app/options/console.h"
+#include "app/options/shell_words.h"
 #include "base/diag.h"
 
 static void log_loaded(const struct ary_token_file *file, size_t count)
@@ -55,6 +59,31 @@ static enum ary_status parse_locked(struct ary_token_file *file, struct ary_byte
 	return ARY_OK;
 }
 
+static bool lacks_newline(const struct ary_error *err)
+{
+	return strstr(err->text, ARY_TOKEN_LINES_CUT) != NULL;
+}
+
+static void log_refused(const char *path, const struct ary_error *err)
+{
+	char quoted[ARY_DIAG_QUOTED_BYTES];
+
+	if (!lacks_newline(err)) {
+		ary_diag_failure(ARY_DIAG_ERROR, "tokens_refused", err);
+		return;
+	}
+	/* A path that a log message escapes or cuts would name another file in a shell. */
+	bool is_verbatim = strchr(path, '\'') == NULL &&
+			   strlen(ary_diag_quote(path, quoted)) == strlen(path) + 2 &&
+			   strchr(quoted, '\\') == NULL;
+	const char *where = path[0] == '/' ? "" : " in the server's working directory";
+
+	ary_diag(ARY_DIAG_ERROR, "tokens_refused",
+		 "error=%s hint=\"if the line is complete, run%s: echo >> '%s'\"",
+		 ary_diag_quote(err->text, quoted),
+		 is_verbatim ? where : " with the FILE of --tokens", is_verbatim ? path : "FILE");
+}
+
 /* Applies a changed token file. If memory runs out, or a new issuer's JWK set cannot be used yet,
  * the next poll tries again, because the change may also revoke a token. */
 static bool reload(void *context, const struct ary_file_contents *contents)
@@ -77,7 +106,7 @@ static bool reload(void *context, const struct ary_file_contents *contents)
 	ary_mutex_unlock(&file->lock);
 	ary_key_sets_close_unused(&file->keys);
 	if (status != ARY_OK && strcmp(err.text, file->retried.text) != 0)
-		ary_diag_failure(ARY_DIAG_ERROR, "tokens_refused", &err);
+		log_refused(file->watcher.paths[0], &err);
 	is_final = status != ARY_NO_MEMORY && status != ARY_NOT_FOUND;
 	if (is_final)
 		err = (struct ary_error){.status = ARY_OK};
@@ -106,6 +135,17 @@ enum ary_status ary_token_file_open(struct ary_token_file *file, const char *pat
 	if (status != ARY_OK)
 		ary_token_file_close(file);
 	return status;
+}
+
+enum ary_exit ary_token_file_complain(const char *path, const struct ary_error *err)
+{
+	ary_warn("%s", err->text);
+	if (lacks_newline(err)) {
+		fputs("If the line is complete, run:\n    echo >>", stderr);
+		ary_shell_print_word(stderr, ary_bytes_of(path));
+		fputc('\n', stderr);
+	}
+	return ARY_EXIT_USAGE;
 }
 
 void ary_token_file_apply(struct ary_token_file *file, struct ary_api *api)

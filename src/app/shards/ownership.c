@@ -439,7 +439,7 @@ bool ary_ownership_is_idle(const struct ary_shard_client *shard)
 	return ary_ownership_is_empty(shard);
 }
 
-static bool is_spare(const struct ary_topology *topology, size_t spare)
+bool ary_ownership_is_spare(const struct ary_topology *topology, size_t spare)
 {
 	for (size_t i = 0; i < topology->count; i++) {
 		const struct ary_placement_map *map = &topology->shards[i]->map;
@@ -454,7 +454,7 @@ static bool is_spare(const struct ary_topology *topology, size_t spare)
 void ary_ownership_print_spare(const struct ary_topology *topology)
 {
 	for (size_t i = 0; i < topology->count; i++)
-		if (is_spare(topology, i))
+		if (ary_ownership_is_spare(topology, i))
 			printf("%s can be switched off, once no client uses it: it owns no keys, "
 			       "and no owner has a route to it\n",
 			       url_of(topology, i));

@@ -80,4 +80,7 @@ bool ary_ownership_is_idle(const struct ary_shard_client *shard);
  * shards have replied, and each key has one owner. */
 void ary_ownership_print_spare(const struct ary_topology *topology);
 
+/* Whether ary_ownership_print_spare would name shard number SPARE. */
+bool ary_ownership_is_spare(const struct ary_topology *topology, size_t spare);
+
 #endif

@@ -396,7 +396,7 @@ TEST(a_ttl_may_be_none)
 	expect_refused(ARY_FOR_SET, "--ttl never k v", "or none");
 }
 
-TEST(only_the_amount_of_an_increment_may_begin_with_a_dash)
+TEST(only_a_number_after_the_key_of_set_or_incr_may_begin_with_a_dash)
 {
 	struct ary_config config;
 
@@ -406,5 +406,8 @@ TEST(only_the_amount_of_an_increment_may_begin_with_a_dash)
 	ary_config_release(&config);
 	expect_refused(ARY_FOR_INCR, "-5 k", "unknown option '-5'");
 	expect_refused(ARY_FOR_INCR, "k -x", "unknown option '-x'");
-	expect_refused(ARY_FOR_SET, "k -5", "unknown option '-5'");
+	assert_int_equal(load(ARY_FOR_SET, "k -.5", &config, NULL), ARY_OK);
+	assert_string_equal(config.arguments[1], "-.5");
+	ary_config_release(&config);
+	expect_refused(ARY_FOR_RM, "k -5", "unknown option '-5'");
 }
