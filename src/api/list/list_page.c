@@ -11,11 +11,11 @@ enum {
 	/* A page ends after scanning this many index entries, even if it is not full. Expired keys
 	 * are scanned but not listed, and there may be very many. */
 	PAGE_KEYS = 8 * ARY_SCAN_KEYS_MAX,
-	/* A page of a search may take about as long as the largest page of a plain list. Costs are
-	 * in searched bytes: a key costs its size, and one of the next two. */
+	/* A page of a search must take less time than a plain page of 1,000 keys; `script/bench
+	 * search` compares them. A key costs its size in bytes, plus MISS_COST or MATCH_COST. */
 	MISS_COST = 48,
-	MATCH_COST = 256,
-	SEARCH_COST_MAX = ARY_LIST_LIMIT_MAX * MATCH_COST,
+	MATCH_COST = 320,
+	SEARCH_COST_MAX = 256 * 1024,
 };
 
 /* Returns the size of the common prefix, up to and including the delimiter, that is listed instead

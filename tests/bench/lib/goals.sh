@@ -94,6 +94,7 @@ print_goals() {
 	print_user_goals
 	print_client_goals
 	print_sync_goals
+	print_search_goals
 	print_tail_goals
 	[[ ${shown[*]} != *before ]] || print_instruction_goals
 }
