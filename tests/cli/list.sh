@@ -47,4 +47,24 @@ awk 'BEGIN { for (i = 0; i < 2500; i++) printf "k%05d\n", i }' >wanted-keys
 check "all 2500 keys are listed" cmp wanted-keys "$work/out"
 expect 0 list --dir many --limit 1001
 check "1001 of them" [ "$(wc -l <"$work/out")" -eq 1001 ]
+
+# A search passes pages without a match: these keys are few, but long.
+serve --dir long --durability never
+seq -f "$(printf %01000d 0)%03.0f" 1 900 | cat - <(printf 'a/Db\nb\nc/dB\n') |
+	sed 's/.*/{"cmd":"Set","key":"&","value":""}/' >lines
+expect 0 import --server "$server_url" lines
+curl -qsSf "$server_url/keys?contains=db" >page
+check "long keys end a page early" grep -qF '{"keys":[],"prefixes":[],"next":"' page
+check "a text goes on" \
+	[ "$(curl -qsSf -H 'Accept: text/plain' "$server_url/keys?contains=c")" = c/dB ]
+search() {
+	expect 0 list "$1" --contains DB
+	printed 'a/Db\nc/dB\n'
+	expect 0 list "$1" --contains db --limit 1
+	printed 'a/Db\n'
+	expect 2 rm "$1" --prefix a --contains x
+}
+search "--server=$server_url"
+stop_server TERM
+search --dir=long
 finish

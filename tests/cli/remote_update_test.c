@@ -58,7 +58,7 @@ TEST(a_web_page_is_no_result)
 	expect_writes_to_fail(&script, "Aryavarth");
 }
 
-TEST(an_older_server_lacks_multiget)
+TEST(an_older_server_lacks_the_newer_reads)
 {
 	struct script script = {
 		.status = "400 Bad Request",
@@ -76,6 +76,11 @@ TEST(an_older_server_lacks_multiget)
 	RUN(&script, &program, NULL, "get", "a", "--stale", script.url);
 	script_expect(&program, 3, "", "the server lacks --stale");
 	assert_string_equal(script.target, "/keys/a?consistency=stale");
+	RUN(&script, &program, NULL, "list", "--contains=a&b", script.url);
+	script_expect(&program, 3, "", "the server lacks --contains");
+	assert_string_equal(script.target, "/keys?limit=1000&prefix=&contains=a%26b&next=");
+	RUN(&script, &program, NULL, "list", script.url);
+	assert_string_equal(script.target, "/keys?limit=1000&prefix=&next=");
 	script_end(&script);
 }
 

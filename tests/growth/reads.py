@@ -54,7 +54,7 @@ PREFIX_COMMANDS = [
     "watch mine/ --after 0 --limit 20", "move mine/ --to {other}"]
 COMMANDS = [
     "get mine/00", "get mine/00 mine/02", "get mine/00 --at {old}", "get mine/00 --versions",
-    "stat mine/00", "export --prefix mine/ --at {recent}",
+    "list --prefix mine/ --contains 1", "stat mine/00", "export --prefix mine/ --at {recent}",
     "export --prefix mine/ --changes --after {recent}", "stats", "health", *PREFIX_COMMANDS,
     "places"]
 # This stands for all commands with --dir, which open the store.

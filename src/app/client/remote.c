@@ -30,6 +30,8 @@ static void add_consistency(const struct ary_config *config, struct ary_connecti
 /* Returns the feature that a plain read with CONFIG needs; see ary_connection_report. */
 static const char *feature_of_read(const struct ary_config *config)
 {
+	if (*config->contains != '\0')
+		return "--contains";
 	return config->stale ? "--stale" : NULL;
 }
 
@@ -384,6 +386,8 @@ static enum ary_status list_page(const struct ary_config *config, struct listing
 				   ary_bytes_of(config->json ? "meta,value" : "value"));
 	ary_connection_add_number(remote, "limit", (int64_t)limit);
 	ary_connection_add(remote, "prefix", ary_bytes_of(config->prefix));
+	if (*config->contains != '\0') /* an older server refuses even an empty one */
+		ary_connection_add(remote, "contains", ary_bytes_of(config->contains));
 	ary_connection_add(remote, "next", ary_buf_view(&listing->next));
 	add_consistency(config, remote);
 	ary_connection_collect(remote, &request);

@@ -4,6 +4,7 @@
 
 #include "api/history/point_in_time.h"
 #include "api/history/versions.h"
+#include "api/list/needle.h"
 #include "app/client/history_lines.h"
 #include "app/client/local.h"
 #include "app/client/remote.h"
@@ -203,7 +204,8 @@ static bool print_page(void *context, struct ary_bytes lines)
 struct local_page {
 	struct ary_store *store;
 	struct page *page;
-	uint64_t visited; /* keys visited, including those hidden by a migration */
+	const struct ary_needle *needle;
+	uint64_t visited; /* keys visited, including those that are hidden or do not match */
 };
 
 static bool append_local_key(void *context, struct ary_bytes key, uint64_t seq)
@@ -212,7 +214,7 @@ static bool append_local_key(void *context, struct ary_bytes key, uint64_t seq)
 	struct page *page = local->page;
 
 	local->visited++;
-	if (!ary_placements_is_hidden(local->store, key))
+	if (ary_needle_is_in(local->needle, key) && !ary_placements_is_hidden(local->store, key))
 		return append_key(page, key, seq);
 	page->last.size = 0;
 	page->failed = !ary_buf_append(&page->last, key);
@@ -220,10 +222,10 @@ static bool append_local_key(void *context, struct ary_bytes key, uint64_t seq)
 }
 
 static void print_local_keys(struct ary_store *store, const struct ary_config *config,
-			     struct page *page)
+			     const struct ary_needle *needle, struct page *page)
 {
 	uint64_t left = config->limit > 0 ? config->limit : UINT64_MAX;
-	struct local_page local = {.store = store, .page = page};
+	struct local_page local = {.store = store, .page = page, .needle = needle};
 	uint64_t wanted;
 
 	do {
@@ -247,7 +249,12 @@ static enum ary_exit list_locally(const struct ary_config *config, struct page *
 
 	if (code != ARY_EXIT_OK)
 		return code;
-	print_local_keys(store, config, page);
+	struct ary_needle *needle = ary_needle_create(ary_bytes_of(config->contains));
+
+	page->failed = needle == NULL;
+	if (!page->failed)
+		print_local_keys(store, config, needle, page);
+	free(needle);
 	(void)ary_local_check_owner(store, ary_bytes_of(config->prefix));
 	return ary_local_close(store, code);
 }
