@@ -223,17 +223,17 @@ static const struct ary_command commands[] = {
 	{ .name = "import", .bit = ARY_FOR_IMPORT, .arguments = "FILE...", .run = ary_cmd_import,
 	  .arguments_min = 1, .arguments_max = SIZE_MAX,
 	  .group = ARY_GROUP_DATA,
-	  .help = "apply JSON lines, in their order",
-	  .more = "Reads what 'aryavarth export' prints, the segments of a store, and lines such "
-	    "as {\"Set\":{\"key\":K,\"value\":V}} and {\"Rm\":{\"key\":K}}. Give segments in the "
-	    "order of their numbers, as ls -v lists them. FILE - is standard input. The command "
-	    "creates the directory if there is none. It checks all files first: if a line is bad, "
-	    "it names the file and the line, and applies nothing. Standard input and pipes cannot "
-	    "be checked first; they are applied up to the bad line. If a write fails, the import "
-	    "ends, and the lines before it stay. An import is never atomic, not even that of a "
-	    "JSON array. Prints a summary, with one name and its number per line.",
-	  .examples = "aryavarth import users.jsonl\n"
-		      "aryavarth import --server 127.0.0.1:8080 users.jsonl\n",
+	  .usage = "FILE... [--prefix PREFIX] [--format FORMAT]\n"
+		   "FOLDER [--prefix PREFIX]\n",
+	  .help = "load .env, CSV or JSON files, a folder, or an export",
+	  .more = "Also reads change lines: exports, backups, and segments in the order of ls -v. "
+	    "Checks all files first, and applies nothing if one is malformed. FILE - is standard "
+	    "input; without the options below, it has change lines, which are applied as they "
+	    "arrive. An import is not atomic: if a write fails, the earlier ones stay. Prints a "
+	    "summary. Standard error names what is not imported.",
+	  .examples = "aryavarth import .env --prefix app/ --server 127.0.0.1:8080\n"
+		      "aryavarth import users.csv --key id --prefix user/ --dry-run\n"
+		      "aryavarth import export.jsonl --strip-prefix prod/ --prefix test/\n",
 	  .if_missing = "To read standard input, type - as the file: aryavarth import -",
 	  .on_ok = "the files are imported",
 	  .on_miss = "of a store with shards, a shard has not got its changes",

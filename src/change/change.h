@@ -50,6 +50,7 @@ struct ary_change {
 	bool has_if_seq;
 	uint64_t if_seq; /* the seq that the key must have; 0: it must not exist */
 	uint64_t ttl_s;	 /* Set: the value expires this many seconds after the commit; 0: no TTL */
+	struct ary_bytes ignored; /* Set, Rm: the names of unknown fields, each followed by a NUL */
 	/* For a Set or a Part: */
 	struct ary_bytes value; /* any bytes */
 	struct ary_attributes attributes;

@@ -108,3 +108,38 @@ enum ary_status ary_field_check_line(const struct ary_fields *fields, bool is_se
 	}
 	return status;
 }
+
+static bool is_known(const char *name, bool is_record)
+{
+	/* The last six are in the records of a log, which people import too. */
+	static const char *const others[] = {"cmd",  "key",  "value", "parts", "seq",
+					     "time", "prev", "by",    "batch", "crc"};
+
+	for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
+		if (strcmp(name, others[i]) == 0)
+			return true;
+	}
+	if (strcmp(name, "ttl") == 0 || strcmp(name, "if_seq") == 0)
+		return !is_record;
+	const char *field = find_field(name);
+	return field != NULL && strcmp(field, name) == 0;
+}
+
+struct ary_bytes ary_field_check_ignored(const struct ary_fields *fields, bool is_record)
+{
+	struct ary_buf *scratch = fields->scratch;
+	const size_t start = scratch->size;
+	const char *name;
+	const json_t *value;
+
+	json_object_foreach((json_t *)fields->object, name, value) {
+		const size_t size = strlen(name) + 1;
+
+		/* The buffer must not move. It has the size of the line, which has the names. */
+		if (is_known(name, is_record) || size > scratch->capacity - scratch->size)
+			continue;
+		memcpy(scratch->data + scratch->size, name, size);
+		scratch->size += size;
+	}
+	return ary_bytes_skip(ary_buf_view(scratch), start);
+}

@@ -22,4 +22,9 @@ uint64_t ary_field_check_limit_expires(uint64_t expires_ms);
  * command, or is a misspelling of a known field. */
 ARY_MUST_CHECK enum ary_status ary_field_check_line(const struct ary_fields *fields, bool is_set);
 
+/* Returns the names of the fields of a Set line or an Rm line that have no effect, each followed by
+ * a NUL. The result borrows from the scratch buffer of FIELDS. IS_RECORD: the line has a
+ * checksum. */
+struct ary_bytes ary_field_check_ignored(const struct ary_fields *fields, bool is_record);
+
 #endif

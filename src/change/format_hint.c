@@ -46,7 +46,6 @@ const char *ary_format_hint(struct ary_bytes line)
 	}
 	/* Windows PowerShell's Export-Csv begins with #TYPE. */
 	if (resembles_csv(line) || ary_bytes_start_with(line, ary_bytes_of("#TYPE ")))
-		return "probably CSV; convert it first with the recipe 'A CSV file' in "
-		       "IMPORT.md of the docs";
+		return "probably CSV; load it with: aryavarth import --format csv";
 	return ary_utf8_valid(line) ? NULL : "text that is not UTF-8; convert it first with iconv";
 }

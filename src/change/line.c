@@ -154,7 +154,11 @@ static enum ary_status decode_command(const struct ary_fields *fields, enum ary_
 		return ARY_OK;
 	}
 	enum ary_status status = ary_field_check_line(fields, op == ARY_CHANGE_SET);
-	return status == ARY_OK ? ary_change_read(fields, op, out) : status;
+	if (status == ARY_OK)
+		status = ary_change_read(fields, op, out);
+	if (status == ARY_OK)
+		out->ignored = ary_field_check_ignored(fields, false);
+	return status;
 }
 
 /* Decodes an object whose field `cmd` names the command. */
@@ -250,6 +254,8 @@ static enum ary_status rewrite_log_line(const struct ary_fields *fields, struct 
 
 	if (status == ARY_OK)
 		status = read_record(&record, out, fields->err);
+	if (status == ARY_OK && (out->op == ARY_CHANGE_SET || out->op == ARY_CHANGE_RM))
+		out->ignored = ary_field_check_ignored(fields, true);
 	return status == ARY_OK ? ary_record_encode(&record, own, fields->err) : status;
 }
 

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/number.h"
 #include "env/variable.h"
 
 enum { PENDING_BYTES_MAX = 256 * 1024 };
@@ -113,6 +114,21 @@ enum ary_status ary_temp_file_read(struct ary_temp_file *temp, uint64_t offset, 
 		status = ary_fail(err, ARY_IO, "a temporary file was cut off");
 	if (status == ARY_OK)
 		out->size += size;
+	return status;
+}
+
+enum ary_status ary_temp_file_read_some(struct ary_temp_file *temp, uint64_t offset,
+					struct ary_span out, size_t *got_out, struct ary_error *err)
+{
+	const size_t size = (size_t)ary_min_u64(temp->size - offset, out.size);
+	struct ary_buf chunk = {.size = 0};
+	enum ary_status status = size > 0 ? ary_temp_file_read(temp, offset, size, &chunk, err)
+					  : ARY_OK;
+
+	if (chunk.size > 0)
+		memcpy(out.data, chunk.data, chunk.size);
+	*got_out = chunk.size;
+	ary_buf_release(&chunk);
 	return status;
 }
 

@@ -51,6 +51,11 @@ ARY_MUST_CHECK enum ary_status ary_temp_file_read(struct ary_temp_file *temp, ui
 						  size_t size, struct ary_buf *out,
 						  struct ary_error *err);
 
+/* As ary_temp_file_read, but fills OUT, or reads up to the end of the file. */
+ARY_MUST_CHECK enum ary_status ary_temp_file_read_some(struct ary_temp_file *temp, uint64_t offset,
+						       struct ary_span out, size_t *got_out,
+						       struct ary_error *err);
+
 /* Truncates the file to zero bytes. Fails with IO. */
 ARY_MUST_CHECK enum ary_status ary_temp_file_clear(struct ary_temp_file *temp,
 						   struct ary_error *err);

@@ -13,13 +13,14 @@
 
 /* Returns the options of an importer that has no store, and so only validates lines. With --server,
  * the size limits are left to the server. */
-struct ary_importer_options ary_import_options(const struct ary_config *config);
+struct ary_importer_options ary_import_options(const struct ary_import_source *inputs);
 
-/* The first pass of an import: validates all inputs of INPUTS that can be read twice, and applies
- * nothing. INPUTS is a source that was not read yet, here and below; the function reads a copy.
- * OPTIONS are from ary_import_options, perhaps with `map_line` or `admit`. */
+/* The first pass of an import: validates all change lines of INPUTS that can be read twice, and
+ * applies nothing. INPUTS is a source that was not read yet, here and below; the function reads a
+ * copy. OPTIONS are from ary_import_options, perhaps with `map_line` or `admit`. */
 enum ary_exit ary_import_check(const struct ary_import_source *inputs,
-			       const struct ary_importer_options *options);
+			       const struct ary_importer_options *options,
+			       struct ary_importer_report *report);
 
 /* Applies INPUTS to STORE, or to the server of their config if STORE is NULL. Sets *REPORT to the
  * counts of the lines. After a failure, `error` of REPORT has the cause, and `applied` is 0 only if

@@ -6,7 +6,6 @@
 #include "app/transfer/transfer.h"
 #include "app/options/console.h"
 #include "env/thread.h"
-#include "index/index.h"
 
 enum {
 	/* While an input is idle, the server gets a blank line as a keep-alive, or it would drop
@@ -47,16 +46,14 @@ static bool supply_lines(void *context, void *out, size_t size, size_t *size_out
 	if (sender->source.bytes > bytes)
 		state = ary_importer_push(sender->tally, &given);
 	(void)state;
-	ary_console_progress("importing", sender->source.bytes, sender->total_bytes);
+	ary_console_progress("importing", ary_import_source_offset(&sender->source),
+			     sender->total_bytes);
 	return true;
 }
 
 static enum ary_status begin(struct sender *sender, struct ary_error *err)
 {
-	const struct ary_importer_options options = {
-		.key_bytes_max = ARY_INDEX_KEY_BYTES_MAX,
-		.value_bytes_max = UINT64_MAX,
-	};
+	const struct ary_importer_options options = ary_import_options(&sender->source);
 
 	ary_import_source_close(&sender->source);
 	ary_importer_close(sender->tally);
@@ -249,6 +246,7 @@ enum ary_exit ary_import_remote(const struct ary_import_source *inputs,
 		code = ary_complain(ARY_EXIT_STORE, "%s", report->error.text);
 	} else if (status != ARY_OK) {
 		code = report_failure(&sender, &transfer, &report->error);
+		report->line = ary_reply_failed_line(&transfer.reply);
 		report->applied = is_untouched(&sender, &transfer) ? 0 : UINT64_MAX;
 	}
 	release(&sender, &transfer);

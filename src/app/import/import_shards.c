@@ -5,14 +5,13 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
+#include "app/formats/change_lines.h"
 #include "app/import/import.h"
 #include "app/options/console.h"
 #include "app/shards/fan_out.h"
 #include "app/shards/split.h"
 #include "base/alloc.h"
-#include "change/object_splitter.h"
 
 enum {
 	READ_BYTES = 64 * 1024,
@@ -36,10 +35,8 @@ struct importing {
 	uint64_t conflicts;
 	struct ary_import_source source;
 	struct ary_importer *tally; /* validates and counts the changes of all shards together */
-	struct ary_object_scan scan;
-	struct ary_buf object; /* the JSON object that is being read */
-	struct ary_buf scratch;
-	uint64_t number;   /* of the line in which `object` begins */
+	struct ary_change_lines lines;
+	uint64_t number;   /* of the line in which the current object begins */
 	uint64_t begun_ms; /* of the round; 0: no line has come since the last one */
 };
 
@@ -114,52 +111,30 @@ static enum ary_status check_tally(struct importing *importing, struct ary_error
 	return err->status;
 }
 
-/* Validates LINE, and adds it to the spool of its owner. */
-static enum ary_status take_line(struct importing *importing, struct ary_bytes line,
-				 struct ary_error *err)
+/* Consumes the front of TEXT. If that ends an object, validates the object, and adds it to the
+ * spool of its owner. */
+static enum ary_status take_object(struct importing *importing, struct ary_bytes *text,
+				   struct ary_error *err)
 {
-	struct ary_change change;
-	enum ary_status status = ary_change_decode(line, &importing->scratch, &change, err);
+	enum ary_status status = ary_change_lines_next(&importing->lines, text, err);
+	const struct ary_change *change = &importing->lines.change;
+	const struct ary_bytes line = importing->lines.line;
 
-	if (status != ARY_OK)
+	importing->number = importing->lines.lines_before + 1;
+	if (status != ARY_OK || line.size == 0)
 		return status;
-	while (ary_importer_push_change(importing->tally, &change) == ARY_IMPORTER_FULL)
+	while (ary_importer_push_change(importing->tally, change) == ARY_IMPORTER_FULL)
 		ary_importer_wait(importing->tally);
 	status = check_tally(importing, err);
 	/* A server lets a Reset delete any key only at the start of a request. */
-	if (status == ARY_OK && change.op == ARY_CHANGE_RESET &&
+	if (status == ARY_OK && change->op == ARY_CHANGE_RESET &&
 	    ary_split_is_whole(&importing->split))
 		status = end_round(importing, err);
 	if (importing->begun_ms == 0)
 		importing->begun_ms = ary_monotonic_ms(ary_env_posix());
 	return status == ARY_OK
-		       ? ary_split_add(&importing->split, &change, line, importing->number, err)
+		       ? ary_split_add(&importing->split, change, line, importing->number, err)
 		       : status;
-}
-
-/* Puts the complete `object` on one line, and takes it. */
-static enum ary_status take_object(struct importing *importing, struct ary_error *err)
-{
-	struct ary_buf *object = &importing->object;
-	uint64_t newlines = 0;
-	enum ary_status status;
-	struct ary_bytes line;
-
-	for (uint8_t *at = object->data;
-	     (at = memchr(at, '\n', (size_t)(object->data + object->size - at))) != NULL;
-	     newlines++)
-		*at = ' ';
-	while (object->size > 0 && memchr(" \t\r", object->data[object->size - 1], 3) != NULL)
-		object->size--;
-	if (!ary_buf_append(object, ary_bytes_of("\n")))
-		return ary_fail(err, ARY_NO_MEMORY, "no memory for a line");
-	line = ary_bytes_skip_space(ary_bytes_skip_bom(ary_buf_view(object)));
-	status = take_line(importing, line.size > 0 ? line : ary_bytes_of("\n"), err);
-	if (status == ARY_OK)
-		importing->number += newlines;
-	importing->scan = (struct ary_object_scan){.has_ended = false};
-	object->size = 0;
-	return status;
 }
 
 static enum ary_status take_text(struct importing *importing, struct ary_bytes text,
@@ -167,25 +142,16 @@ static enum ary_status take_text(struct importing *importing, struct ary_bytes t
 {
 	enum ary_status status = ARY_OK;
 
-	while (status == ARY_OK && text.size > 0) {
-		size_t size = ary_object_scan(&importing->scan, text);
-
-		if (importing->object.size + size > ARY_CHANGE_LINE_BYTES_MAX)
-			return ary_fail(err, ARY_TOO_LARGE, "the line is longer than %d bytes",
-					ARY_CHANGE_LINE_BYTES_MAX);
-		if (!ary_buf_append(&importing->object, (struct ary_bytes){text.data, size}))
-			return ary_fail(err, ARY_NO_MEMORY, "no memory for a line");
-		text = ary_bytes_skip(text, size);
-		if (importing->scan.has_ended)
-			status = take_object(importing, err);
-	}
+	while (status == ARY_OK && text.size > 0)
+		status = take_object(importing, &text, err);
 	return status;
 }
 
 /* Checks that the input is complete. */
 static enum ary_status take_end(struct importing *importing, struct ary_error *err)
 {
-	enum ary_status status = importing->object.size > 0 ? take_object(importing, err) : ARY_OK;
+	struct ary_bytes end = {.size = 0};
+	enum ary_status status = take_object(importing, &end, err);
 
 	if (status != ARY_OK)
 		return status;
@@ -216,7 +182,7 @@ static enum ary_status read_all(struct importing *importing, struct ary_error *e
 			return status;
 		status = got > 0 ? take_text(importing, (struct ary_bytes){buffer, got}, err)
 				 : take_end(importing, err);
-		ary_console_progress("importing", source->bytes, total);
+		ary_console_progress("importing", ary_import_source_offset(source), total);
 	}
 	if (status != ARY_OK)
 		ary_import_source_locate(source, importing->number, err);
@@ -252,6 +218,8 @@ static enum ary_exit import_all(struct importing *importing, struct ary_importer
 
 	ary_console_clear_progress();
 	print_outcomes(importing);
+	if (status != ARY_OK)
+		*report = (struct ary_importer_report){.error = err, .line = importing->number};
 	if (status == ARY_CANCELLED)
 		return ary_complain(ARY_EXIT_MISS, "%s", err.text);
 	if (status != ARY_OK || !is_sent)
@@ -269,13 +237,12 @@ enum ary_exit ary_import_shards(const struct ary_import_source *inputs,
 				struct ary_importer_report *report)
 {
 	const struct ary_config *config = inputs->config;
-	const struct ary_importer_options options = ary_import_options(config);
+	const struct ary_importer_options options = ary_import_options(inputs);
 	struct importing *importing = ARY_NEW(struct importing);
 	enum ary_exit code = ARY_EXIT_STORE;
 	struct ary_error err;
 
 	importing->source = *inputs;
-	importing->number = 1;
 	importing->split.topology = &importing->topology;
 	importing->split.is_finite = ary_import_source_can_repeat(inputs);
 	ary_topology_run(config, config->server, &importing->topology);
@@ -285,8 +252,7 @@ enum ary_exit ary_import_shards(const struct ary_import_source *inputs,
 		code = import_all(importing, report);
 	ary_importer_close(importing->tally);
 	ary_import_source_close(&importing->source);
-	ary_buf_release(&importing->object);
-	ary_buf_release(&importing->scratch);
+	ary_change_lines_release(&importing->lines);
 	ary_split_release(&importing->split);
 	ary_topology_close(&importing->topology);
 	free(importing);

@@ -25,36 +25,44 @@ static enum ary_status begin_span(struct ary_import_source *source, struct ary_e
 		source->span_capacity = capacity;
 	}
 	source->spans[source->span_count++] = (struct ary_import_span){
-		.path = source->path,
+		.file = source->file,
 		.stream_line = source->stream_line + 1,
 		.line = source->line + 1,
 	};
 	return ARY_OK;
 }
 
-/* Opens the next input file. If there is none, returns OK and leaves `source->input` NULL. */
+static bool is_converted(const struct ary_import_source *source, const struct ary_import_file *file)
+{
+	return file->format != NULL && !source->is_for_check;
+}
+
+/* Opens the next input file. If there is none, returns OK and leaves `source->file` NULL. */
 static enum ary_status open_next(struct ary_import_source *source, struct ary_error *err)
 {
-	const struct ary_config *config = source->config;
-	enum ary_status status;
-	uint64_t bytes;
+	struct ary_import_files *files = source->files;
 
-	while (source->next < config->argument_count && source->is_for_check &&
-	       !ary_input_repeatable(config->arguments[source->next], &bytes))
+	while (source->next < files->count && source->is_for_check &&
+	       (!files->all[source->next].is_repeatable || files->all[source->next].is_foreign))
 		source->next++;
-	if (source->next == config->argument_count)
+	if (source->next == files->count)
 		return ARY_OK;
-	source->path = config->arguments[source->next++];
+	source->file = &files->all[source->next++];
 	source->line = 0;
-	status = begin_span(source, err);
-	return status == ARY_OK ? ary_input_open(source->path, &source->input, err) : status;
+	if (is_converted(source, source->file))
+		source->conversion = ary_conversion_open(files, source->file);
+	else if (ary_import_text_open(source->file, &source->text, err) != ARY_OK)
+		return err->status;
+	return begin_span(source, err);
 }
 
 static void close_input(struct ary_import_source *source)
 {
+	source->closed_bytes = ary_import_source_offset(source);
 	ary_import_text_release(&source->text);
-	ary_input_close(source->input);
-	source->input = NULL;
+	ary_conversion_close(source->conversion);
+	source->conversion = NULL;
+	source->file = NULL;
 }
 
 static void count_lines(struct ary_import_source *source, const uint8_t *bytes, size_t size)
@@ -75,39 +83,23 @@ static enum ary_status read_next(struct ary_import_source *source, void *out, si
 {
 	enum ary_status status = ARY_OK;
 
-	if (source->input == NULL)
+	if (source->file == NULL)
 		status = open_next(source, err);
-	if (status != ARY_OK || source->input == NULL)
+	if (status != ARY_OK || source->file == NULL)
 		return status;
-	status = ary_import_text_read(&source->text, source->input, out, size, got_out, err);
-	if (status != ARY_OK)
-		return ary_error_wrap(err, status, "%s, line %" PRIu64, source->path,
-				      source->line + 1);
-	if (*got_out > 0)
-		return ARY_OK;
+	if (source->conversion != NULL)
+		status = ary_conversion_read(source->conversion, (struct ary_span){out, size},
+					     got_out, err);
+	else if (ary_import_text_read(&source->text, out, size, got_out, err) != ARY_OK)
+		status = ary_error_wrap(err, err->status, "%s, line %" PRIu64, source->file->path,
+					source->line + 1);
+	if (status != ARY_OK || *got_out > 0)
+		return status;
 	close_input(source);
 	/* Terminate an unfinished last line, and add an empty line if another input follows. */
-	*got_out = (size_t)source->is_in_line + (source->next < source->config->argument_count);
+	*got_out = (size_t)source->is_in_line + (source->next < source->files->count);
 	memcpy(out, "\n\n", *got_out);
 	return ARY_OK;
-}
-
-/* Reads the next bytes of the temporary file `source->lines`. The caller updates the byte and line
- * counts of SOURCE. */
-static enum ary_status read_lines(struct ary_import_source *source, void *out, size_t size,
-				  size_t *got_out, struct ary_error *err)
-{
-	struct ary_buf chunk = {.size = 0};
-	enum ary_status status = ARY_OK;
-
-	size = (size_t)ary_min_u64(source->lines->size - source->bytes, size);
-	if (size > 0)
-		status = ary_temp_file_read(source->lines, source->bytes, size, &chunk, err);
-	if (chunk.size > 0)
-		memcpy(out, chunk.data, chunk.size);
-	*got_out = chunk.size;
-	ary_buf_release(&chunk);
-	return status;
 }
 
 /* Reads the next bytes of `source->slice`. The caller updates the byte and line counts. */
@@ -170,21 +162,12 @@ static size_t read_map_line(const struct ary_import_source *source, void *out, s
 	return size;
 }
 
-/* Whether SOURCE reads the inputs that its config names. */
-static bool reads_arguments(const struct ary_import_source *source)
-{
-	return source->lines == NULL && source->slice == NULL && !source->is_only_map;
-}
-
 bool ary_import_source_can_repeat(const struct ary_import_source *source)
 {
-	const struct ary_config *config = source->config;
-	uint64_t bytes;
-
-	if (!reads_arguments(source))
+	if (source->files == NULL)
 		return source->lines == NULL || source->is_repeatable;
-	for (size_t i = 0; i < config->argument_count; i++) {
-		if (!ary_input_repeatable(config->arguments[i], &bytes))
+	for (size_t i = 0; i < source->files->count; i++) {
+		if (!source->files->all[i].is_repeatable)
 			return false;
 	}
 	return true;
@@ -192,15 +175,12 @@ bool ary_import_source_can_repeat(const struct ary_import_source *source)
 
 bool ary_import_source_is_idle(const struct ary_import_source *source, int wait_ms)
 {
-	return source->input != NULL && !ary_import_text_has_more(&source->text) &&
-	       !ary_input_has_more(source->input, wait_ms);
+	return ary_import_text_is_idle(&source->text, wait_ms);
 }
 
 uint64_t ary_import_source_size(const struct ary_import_source *source)
 {
-	const struct ary_config *config = source->config;
 	uint64_t total = 0;
-	uint64_t bytes;
 
 	if (source->slice != NULL)
 		return source->slice->size;
@@ -208,11 +188,18 @@ uint64_t ary_import_source_size(const struct ary_import_source *source)
 		return source->lines->size;
 	if (source->is_only_map)
 		return source->map_line.size;
-	for (size_t i = 0; i < config->argument_count; i++) {
-		if (ary_input_repeatable(config->arguments[i], &bytes))
-			total += bytes;
-	}
+	for (size_t i = 0; i < source->files->count; i++)
+		total += source->files->all[i].size;
 	return total;
+}
+
+uint64_t ary_import_source_offset(const struct ary_import_source *source)
+{
+	if (source->files == NULL)
+		return source->bytes;
+	if (source->conversion != NULL)
+		return source->closed_bytes + ary_conversion_offset(source->conversion);
+	return source->closed_bytes + source->text.offset;
 }
 
 enum ary_status ary_import_source_read(struct ary_import_source *source, void *out, size_t size,
@@ -226,7 +213,8 @@ enum ary_status ary_import_source_read(struct ary_import_source *source, void *o
 	else if (source->slice != NULL)
 		status = read_slice(source, out, size, &got, err);
 	else if (source->lines != NULL)
-		status = read_lines(source, out, size, &got, err);
+		status = ary_temp_file_read_some(source->lines, source->bytes,
+						 (struct ary_span){out, size}, &got, err);
 	else if (source->is_only_map)
 		got = read_map_line(source, out, size);
 	else
@@ -259,11 +247,11 @@ enum ary_status ary_import_source_read_live(struct ary_import_source *source, vo
 	enum ary_status status = ARY_OK;
 
 	*got_out = 0;
-	if (!reads_arguments(source))
+	if (source->files == NULL)
 		return ary_import_source_read(source, out, size, got_out, err);
-	if (source->input == NULL)
+	if (source->file == NULL)
 		status = open_next(source, err);
-	if (status != ARY_OK || source->input == NULL)
+	if (status != ARY_OK || source->file == NULL)
 		return status;
 	/* If the input stays idle for WAIT_MS, return a blank line as a keep-alive, but never in
 	 * the middle of a line. This also applies before the input's first line, which is why the
@@ -292,8 +280,11 @@ void ary_import_source_locate(const struct ary_import_source *source, uint64_t s
 	if (i == 0)
 		return;
 	const struct ary_import_span *span = &source->spans[i - 1];
-	ary_error_wrap(err, err->status, "%s, line %" PRIu64, span->path,
-		       span->line + stream_line - span->stream_line);
+	const uint64_t line = span->line + stream_line - span->stream_line;
+	if (is_converted(source, span->file))
+		ary_conversion_locate(source->files, span->file, line, err);
+	else
+		ary_error_wrap(err, err->status, "%s, line %" PRIu64, span->file->path, line);
 }
 
 void ary_import_source_close(struct ary_import_source *source)
@@ -305,6 +296,7 @@ void ary_import_source_close(struct ary_import_source *source)
 	ary_buf_release(&source->edited);
 	*source = (struct ary_import_source){
 		.config = source->config,
+		.files = source->files,
 		.lines = source->lines,
 		.slice = source->slice,
 		.map_line = source->map_line,

@@ -12,19 +12,19 @@
 #include <stdint.h>
 
 #include "app/client/temp_file.h"
+#include "app/import/conversion.h"
 #include "app/import/import_text.h"
 #include "app/options/config.h"
 #include "base/bytes.h"
 #include "base/status.h"
-#include "env/input.h"
 #include "log/line_reader.h"
 
 /* A span: consecutive lines of the stream that come from one input. Maps them back to the input's
  * line numbers, for error messages. */
 struct ary_import_span {
-	const char *path;     /* borrowed from the config */
-	uint64_t stream_line; /* number of the span's first line in the stream, from 1 */
-	uint64_t line;	      /* number of the span's first line in the input `path` */
+	struct ary_import_file *file; /* borrowed */
+	uint64_t stream_line;	      /* number of the span's first line in the stream, from 1 */
+	uint64_t line; /* number of the span's first line in the change lines of `file` */
 };
 
 /* Whole lines of an open file, which need no transcoding. Everything is borrowed. */
@@ -43,19 +43,22 @@ struct ary_import_slice {
  * `is_for_check`, and zeroes the others. */
 struct ary_import_source {
 	const struct ary_config *config;
-	/* if not NULL, this file is read instead of the inputs that `config` names */
+	struct ary_import_files *files;
+	/* if not NULL, this file is read instead of `files` */
 	struct ary_temp_file *lines;
 	const struct ary_import_slice *slice; /* the same; at most one of the two is set */
 	struct ary_bytes map_line;	      /* from ary_import_check; may be empty */
 	bool is_only_map;		      /* read `map_line` instead of the inputs */
 	bool sets_restoring;		      /* `map_line` sets the restore flag instead */
 	bool is_repeatable;		      /* it does no harm to apply `lines` twice */
-	bool is_for_check; /* validation pass: skip inputs that can be read only once */
-	uint64_t bytes;	   /* read so far */
+	/* The validation pass: skips pipes and foreign formats, and converts nothing. */
+	bool is_for_check;
+	uint64_t bytes; /* read so far */
 	/* Private. */
-	size_t next; /* index of the next input in the config's `arguments` */
-	const char *path;
-	struct ary_input *input; /* NULL: none is open */
+	size_t next;			   /* index of the next of `files` */
+	struct ary_import_file *file;	   /* NULL: none is open */
+	uint64_t closed_bytes;		   /* read from the files before it */
+	struct ary_conversion *conversion; /* of `file`; NULL: `text` is open instead */
 	struct ary_import_text text;
 	/* For a slice with `edit`: its reader, and the edited bytes that were not returned yet. */
 	struct ary_line_reader reader;
@@ -90,6 +93,9 @@ bool ary_import_source_can_repeat(const struct ary_import_source *source);
 
 /* Returns the size of all inputs whose size is known. */
 uint64_t ary_import_source_size(const struct ary_import_source *source);
+
+/* Returns how many of those bytes were read. */
+uint64_t ary_import_source_offset(const struct ary_import_source *source);
 
 /* Prefixes the text of ERR with the path of an input file and a line number in that file.
  * STREAM_LINE says which line: it counts the lines of all inputs together, and must have been read

@@ -9,9 +9,36 @@
 
 enum { BUFFER_BYTES = 64 * 1024, BOM_BYTES = 3, BOM_FIRST = 0xef };
 
-/* Refills the buffer from INPUT. Never stops in the middle of a byte order mark. */
-static enum ary_status fill(struct ary_import_text *text, struct ary_input *input,
-			    struct ary_error *err)
+enum ary_status ary_import_text_open(struct ary_import_file *file, struct ary_import_text *out,
+				     struct ary_error *err)
+{
+	*out = (struct ary_import_text){.file = file, .is_known = file->is_foreign};
+	return file->is_copied ? ARY_OK : ary_input_open(file->path, &out->input, err);
+}
+
+static enum ary_status read_raw(struct ary_import_text *text, void *out, size_t size,
+				size_t *got_out, struct ary_error *err)
+{
+	const struct ary_span span = {out, size};
+	enum ary_status status =
+		text->input != NULL
+			? ary_input_read(text->input, out, size, got_out, err)
+			: ary_import_file_read_copy(text->file, text->offset, span, got_out, err);
+
+	if (status == ARY_OK)
+		text->offset += *got_out;
+	return status;
+}
+
+/* Whether TEXT has bytes that it can return without reading the input. */
+static bool is_buffered(const struct ary_import_text *text)
+{
+	return text->text.size > 0 || text->raw.size > 0 ||
+	       (text->has_more && !ary_transcode_is_plain(&text->recode));
+}
+
+/* Refills the buffer from the input. Never stops in the middle of a byte order mark. */
+static enum ary_status fill(struct ary_import_text *text, struct ary_error *err)
 {
 	enum ary_status status = ARY_OK;
 	size_t size = 0;
@@ -23,23 +50,22 @@ static enum ary_status fill(struct ary_import_text *text, struct ary_input *inpu
 		return ary_fail(err, ARY_NO_MEMORY, "no memory to read an input");
 	do {
 		got = 0;
-		status = ary_input_read(input, text->buffer + size, BUFFER_BYTES - size, &got, err);
+		status = read_raw(text, text->buffer + size, BUFFER_BYTES - size, &got, err);
 		size += got;
 	} while (status == ARY_OK && got > 0 && size < BOM_BYTES && text->buffer[0] == BOM_FIRST);
 	text->raw = (struct ary_bytes){text->buffer, size};
 	return status;
 }
 
-/* Converts the next chunk of INPUT to plain UTF-8, in `text->text`. At the end of INPUT,
+/* Converts the next chunk of the input to plain UTF-8, in `text->text`. At the end of the input,
  * `text->text` stays empty. */
-static enum ary_status recode(struct ary_import_text *text, struct ary_input *input,
-			      struct ary_error *err)
+static enum ary_status recode(struct ary_import_text *text, struct ary_error *err)
 {
 	enum ary_status status = ARY_OK;
 
 	while (status == ARY_OK && text->text.size == 0) {
 		if (text->raw.size == 0 && !text->has_more) {
-			status = fill(text, input, err);
+			status = fill(text, err);
 			if (status == ARY_OK && text->raw.size == 0)
 				return ary_transcode_finish(&text->recode, err);
 		}
@@ -90,15 +116,15 @@ static void unwrap(struct ary_import_text *text, uint8_t *bytes, size_t size)
 	}
 }
 
-enum ary_status ary_import_text_read(struct ary_import_text *text, struct ary_input *input,
-				     void *out, size_t size, size_t *got_out, struct ary_error *err)
+enum ary_status ary_import_text_read(struct ary_import_text *text, void *out, size_t size,
+				     size_t *got_out, struct ary_error *err)
 {
 	enum ary_status status;
 
-	if (ary_transcode_is_plain(&text->recode) && !ary_import_text_has_more(text)) {
-		status = ary_input_read(input, out, size, got_out, err);
+	if (ary_transcode_is_plain(&text->recode) && !is_buffered(text)) {
+		status = read_raw(text, out, size, got_out, err);
 	} else {
-		status = recode(text, input, err);
+		status = recode(text, err);
 		*got_out = ary_min_u64(text->text.size, size);
 		if (*got_out > 0)
 			memcpy(out, text->text.data, *got_out);
@@ -113,15 +139,16 @@ enum ary_status ary_import_text_read(struct ary_import_text *text, struct ary_in
 	return ARY_OK;
 }
 
-bool ary_import_text_has_more(const struct ary_import_text *text)
+bool ary_import_text_is_idle(const struct ary_import_text *text, int wait_ms)
 {
-	return text->text.size > 0 || text->raw.size > 0 ||
-	       (text->has_more && !ary_transcode_is_plain(&text->recode));
+	return text->input != NULL && !is_buffered(text) &&
+	       !ary_input_has_more(text->input, wait_ms);
 }
 
 void ary_import_text_release(struct ary_import_text *text)
 {
 	ary_transcode_release(&text->recode);
+	ary_input_close(text->input);
 	free(text->buffer);
 	*text = (struct ary_import_text){.has_begun = false};
 }

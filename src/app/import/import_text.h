@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Normalizes one import input to text that every server accepts: plain UTF-8 without a byte order
- * mark. In a JSON array, spaces replace the brackets and commas, so only the objects are left. Line
- * numbers do not change.
+ * mark. In a JSON array of changes, spaces replace the brackets and commas, so only the objects are
+ * left. Line numbers do not change.
  *
  * Threads: one. Limits: none. */
 #ifndef ARY_APP_IMPORT_IMPORT_TEXT_H
@@ -11,14 +11,18 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "app/import/import_files.h"
 #include "base/bytes.h"
 #include "base/status.h"
 #include "change/object_splitter.h"
 #include "change/transcode.h"
 #include "env/input.h"
 
-/* Starts zeroed. All fields are private. */
 struct ary_import_text {
+	uint64_t offset; /* how many bytes of the file were read */
+	/* Private. */
+	struct ary_import_file *file;
+	struct ary_input *input; /* NULL: the file's copy is read */
 	struct ary_transcoder recode;
 	uint8_t *buffer;       /* owned; the input bytes as they were read, before transcoding */
 	struct ary_bytes raw;  /* the bytes of `buffer` that are not recoded yet */
@@ -32,17 +36,22 @@ struct ary_import_text {
 	struct ary_object_scan scan; /* finds the end of the current object */
 };
 
-/* Reads up to SIZE bytes (at least 1) of INPUT's text to OUT. *GOT_OUT is 0 at the end. Fails with
+/* Opens FILE, which OUT borrows. Release OUT whatever the result. Fails as ary_input_open. */
+ARY_MUST_CHECK enum ary_status ary_import_text_open(struct ary_import_file *file,
+						    struct ary_import_text *out,
+						    struct ary_error *err);
+
+/* Reads up to SIZE bytes (at least 1) of TEXT to OUT. *GOT_OUT is 0 at the end. Fails with
  * CORRUPT if the input is truncated, or not in the format that its first bytes indicate. Also fails
  * with IO or NO_MEMORY. */
-ARY_MUST_CHECK enum ary_status ary_import_text_read(struct ary_import_text *text,
-						    struct ary_input *input, void *out, size_t size,
-						    size_t *got_out, struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_import_text_read(struct ary_import_text *text, void *out,
+						    size_t size, size_t *got_out,
+						    struct ary_error *err);
 
-/* Whether TEXT has buffered bytes, which it can return without reading the input. */
-bool ary_import_text_has_more(const struct ary_import_text *text);
+/* Whether TEXT is open, and has nothing to read for WAIT_MS. */
+bool ary_import_text_is_idle(const struct ary_import_text *text, int wait_ms);
 
-/* Frees what TEXT owns. TEXT can then be used for another input. */
+/* Closes TEXT, which may also be all zero, and zeroes it. */
 void ary_import_text_release(struct ary_import_text *text);
 
 #endif

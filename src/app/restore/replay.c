@@ -142,7 +142,8 @@ enum ary_exit ary_restore_replay_open(const struct ary_config *config, struct ar
 {
 	struct ary_import_slice *slice = &out->lines;
 	const struct ary_import_source lines = {.config = config, .slice = slice};
-	struct ary_importer_options options = ary_import_options(config);
+	struct ary_importer_options options = ary_import_options(&lines);
+	struct ary_importer_report report;
 	struct ary_error err;
 
 	*out = (struct ary_restore_replay){.map_line = {.size = 0}};
@@ -158,7 +159,7 @@ enum ary_exit ary_restore_replay_open(const struct ary_config *config, struct ar
 	options.map_line = &out->map_line;
 	options.admit = note_line;
 	options.allows_context = &out->locks;
-	enum ary_exit code = ary_import_check(&lines, &options);
+	enum ary_exit code = ary_import_check(&lines, &options, &report);
 	if (out->locks.count > 0)
 		slice->edit = ary_restore_locks_edit;
 	return code;

@@ -13,10 +13,9 @@ ln -s "$aryavarth" bin/aryavarth
 cp "$top/docs/redis-export.sh" .
 serve --dir store
 
-# imports HEADING: runs that recipe without its example file, and without the look at its result.
+# imports HEADING: runs that recipe without the look at its result.
 imports() {
-	recipe IMPORT.md "$1" sh |
-		grep -v -e '>table.csv$' -e '>sample-users.json$' -e '^aryavarth get' >recipe.sh
+	recipe IMPORT.md "$1" sh | grep -v '^aryavarth get' >recipe.sh
 	grep -q 'aryavarth import' recipe.sh || fail "there is no recipe for $1"
 	PATH=$work/bin:$PATH ARYAVARTH_SERVER=$server_url sh recipe.sh >said 2>&1
 }
@@ -45,26 +44,5 @@ esac
 END
 refuses Redis "the second page is an error"
 
-for row in 'b,\0344' 'b,1,2' 'b' 'b,"open' 'a,2'; do
-	printf 'key,value\na,1\n%b\n' "$row" >table.csv
-	refuses 'A CSV file' "it has the row $row"
-done
-printf 'name,value\na,1\n' >table.csv
-refuses 'A CSV file' "it has no column of keys"
-
-for records in '[{"name":"a"},{"id":1}]' '{"name":"a"}\n{"id":1}'; do
-	printf '%b\n' "$records" >sample-users.json
-	refuses 'JSON records' "an id is missing in $records"
-done
-echo '[{"id":2},{"id":1},{"id":"2"}]' >sample-users.json
-refuses 'JSON records' "an id is repeated"
-check "the error names the key" grep -q 'user/2 is repeated' said
-printf '{"id":1}\n{"id":2,"tags":[[3]]}\n' >sample-users.json
-check "a record on each line is imported" imports 'JSON records'
-check "unchanged" [ "$(curl -qsS "$server_url/keys/user/2")" = '{"id":2,"tags":[[3]]}' ]
-
-{ printf 'key,value\nlong,' && head -c 200000 /dev/zero | tr '\0' x; } >table.csv
-check "a long field is imported" imports 'A CSV file'
-check "as a whole" [ "$(curl -qsS "$server_url/keys/long" | wc -c)" -eq 200000 ]
 stop_server TERM
 finish

@@ -95,8 +95,8 @@ head -c 100 gzip >part
 refused part 'cut off'
 sed '$d' array >part
 refused part 'the array has no end'
-printf 'key,value\r\na,1\r\n' >table.csv
-refused table.csv 'line 1: .*A CSV file'
+printf 'id,name\r\na,1\r\n' >table
+refused table 'line 1: .*--format csv'
 echo '[{"cmd":"Check","key":"k","if_seq":0}]' >checked
 refused checked 'line 1: .*only a batch.*POST the changes to /changes as one JSON array'
 printf 'PK\003\004' >zip

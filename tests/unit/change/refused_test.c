@@ -83,7 +83,7 @@ static const char *const rows[][2] = {
 	{"PK\x03\x04", "zip"},
 	{SET_WITH("\"type\":\"\xe4\""), "iconv"},
 	{"[{}]", "not atomic"},
-	{"key,value\r", "'A CSV file' in IMPORT.md"},
+	{"key,value\r", "aryavarth import --format csv"},
 	{"\"key\";\"value\"", "CSV"},
 	{"key\tvalue", "CSV"},
 	{",key,value", "CSV"},

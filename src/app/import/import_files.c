@@ -1,0 +1,101 @@
+/* SPDX-License-Identifier: MIT */
+#include "app/import/import_files.h"
+
+#include "app/options/console.h"
+#include "base/alloc.h"
+#include "env/input.h"
+
+enum { HEAD_BYTES = 1024 * 1024, READ_BYTES = 64 * 1024 };
+
+bool ary_import_files_are_rewritten(const struct ary_config *config)
+{
+	return config->is_set[ARY_OPTION_import_prefix] ||
+	       config->is_set[ARY_OPTION_strip_prefix] || config->import_if_absent;
+}
+
+static bool needs_two_passes(const struct ary_config *config)
+{
+	return ary_import_files_are_rewritten(config) || config->import_dry_run ||
+	       config->is_set[ARY_OPTION_import_format] || config->is_set[ARY_OPTION_key_name] ||
+	       config->is_set[ARY_OPTION_value_name];
+}
+
+static enum ary_status append(struct ary_import_file *file, struct ary_bytes bytes,
+			      struct ary_error *err)
+{
+	file->size += bytes.size;
+	if (file->size <= HEAD_BYTES)
+		return ary_buf_append(&file->head, bytes)
+			       ? ARY_OK
+			       : ary_fail(err, ARY_NO_MEMORY, "no memory to read a pipe");
+	file->has_rest = file->has_rest || ary_temp_file_open(&file->rest, err) == ARY_OK;
+	return file->has_rest ? ary_temp_file_append(&file->rest, bytes, err) : err->status;
+}
+
+static enum ary_status copy(struct ary_import_file *file, struct ary_error *err)
+{
+	static uint8_t buffer[READ_BYTES];
+	struct ary_input *input = NULL;
+	enum ary_status status = ary_input_open(file->path, &input, err);
+	size_t got = 1;
+
+	while (status == ARY_OK && got > 0) {
+		status = ary_input_read(input, buffer, sizeof(buffer), &got, err);
+		if (status == ARY_OK)
+			status = append(file, (struct ary_bytes){buffer, got}, err);
+		ary_console_progress("reading", file->size, 0);
+	}
+	ary_console_clear_progress();
+	ary_input_close(input);
+	file->is_copied = file->is_repeatable = true;
+	return status;
+}
+
+enum ary_status ary_import_files_open(const struct ary_config *config, struct ary_import_files *out,
+				      struct ary_error *err)
+{
+	enum ary_status status = ARY_OK;
+
+	*out = (struct ary_import_files){
+		.config = config,
+		.all = ary_alloc(config->argument_count * sizeof(*out->all)),
+		.count = config->argument_count,
+		.key_name = config->is_set[ARY_OPTION_key_name] ? config->key_name : NULL,
+		.value_name = config->is_set[ARY_OPTION_value_name] ? config->value_name : NULL,
+		.now_ms = ary_wall_ms(ary_env_posix()),
+		.omissions.names_all = config->import_dry_run,
+	};
+	for (size_t i = 0; i < out->count && status == ARY_OK; i++) {
+		struct ary_import_file *file = &out->all[i];
+
+		file->path = config->arguments[i];
+		file->is_repeatable = ary_input_repeatable(file->path, &file->size);
+		if (!file->is_repeatable && needs_two_passes(config))
+			status = copy(file, err);
+	}
+	return status;
+}
+
+enum ary_status ary_import_file_read_copy(struct ary_import_file *file, uint64_t offset,
+					  struct ary_span out, size_t *got_out,
+					  struct ary_error *err)
+{
+	if (offset >= file->head.size)
+		return ary_temp_file_read_some(&file->rest, offset - file->head.size, out, got_out,
+					       err);
+	*got_out = (size_t)ary_min_u64(file->head.size - offset, out.size);
+	memcpy(out.data, file->head.data + offset, *got_out);
+	return ARY_OK;
+}
+
+void ary_import_files_release(struct ary_import_files *files)
+{
+	for (size_t i = 0; i < files->count; i++) {
+		ary_buf_release(&files->all[i].head);
+		if (files->all[i].has_rest)
+			ary_temp_file_close(&files->all[i].rest);
+	}
+	free(files->all);
+	ary_index_destroy(files->keys);
+	ary_omissions_release(&files->omissions);
+}
