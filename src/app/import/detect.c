@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "app/import/detect.h"
 
-#include "app/formats/change_lines.h"
 #include "app/formats/cloudflare.h"
 #include "app/formats/consul.h"
 #include "app/formats/csv.h"
@@ -10,6 +9,7 @@
 #include "app/formats/folder.h"
 #include "app/formats/json.h"
 #include "app/formats/json_detect.h"
+#include "app/import/change_lines.h"
 #include "app/import/import_text.h"
 #include "app/options/console.h"
 #include "base/charclass.h"

@@ -3,6 +3,8 @@
  * newline, one is added. An empty line separates two inputs, and tells the importer that the next
  * input's seqs may be lower than those before (store/import/importer.h).
  *
+ * A file with a format is converted to change lines on the way (conversion.h).
+ *
  * Threads: one. Limits: none; a line may have any length. */
 #ifndef ARY_APP_IMPORT_IMPORT_SOURCE_H
 #define ARY_APP_IMPORT_IMPORT_SOURCE_H

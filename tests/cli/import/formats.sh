@@ -77,7 +77,8 @@ equals "names in a dry run" "$(count '(folder entries): ' err)" 101
 { echo key,value && seq -f 'key%g,some value' 20000; } >edited.csv
 { exits 3 "$aryavarth" import --dry-run edited.csv 2>err; } | {
 	read -r _
-	printf X | dd of=edited.csv bs=1 seek=$(($(wc -c <edited.csv) - 15)) conv=notrunc status=none
+	printf X |
+		dd of=edited.csv bs=1 seek=$(($(wc -c <edited.csv) - 15)) conv=notrunc status=none
 	cat >/dev/null
 }
 complained 'edited.csv has changed during the import'

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "app/formats/change_lines.h"
+#include "app/import/change_lines.h"
 
 #include <string.h>
 

@@ -3,8 +3,8 @@
  * it. An object may span lines. The brackets and commas of an array must be gone.
  *
  * Threads: one. Limits: ARY_CHANGE_LINE_BYTES_MAX. */
-#ifndef ARY_APP_FORMATS_CHANGE_LINES_H
-#define ARY_APP_FORMATS_CHANGE_LINES_H
+#ifndef ARY_APP_IMPORT_CHANGE_LINES_H
+#define ARY_APP_IMPORT_CHANGE_LINES_H
 
 #include "app/formats/reader.h"
 #include "change/object_splitter.h"
