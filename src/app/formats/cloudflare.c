@@ -14,9 +14,11 @@ enum { VALUE, BASE64, EXPIRATION, TTL, METADATA, KEY, NAME, FIELD_COUNT };
 static const char *const names[FIELD_COUNT] = {"value",	   "base64", "expiration", "expiration_ttl",
 					       "metadata", "key",    "name"};
 
-/* Parses a number from 1 to MAX. Rounds a fraction up, as `Date.now() / 1000` has one. */
+/* Parses a number from 1 to MAX, with or without quotes. Rounds a fraction up. */
 static bool parse_seconds(struct ary_bytes json, uint64_t max, uint64_t *out)
 {
+	if (json.data[0] == '"')
+		json = (struct ary_bytes){json.data + 1, json.size - 2};
 	return ary_parse_duration(json, 1000, out) && *out > 0 && *out <= max;
 }
 

@@ -3,6 +3,8 @@
  * error only ends the sample, as its cut does. The chosen reader reports that error. */
 #include "app/formats/json_detect.h"
 
+#include <inttypes.h>
+
 #include "app/formats/cloudflare.h"
 #include "app/formats/consul.h"
 #include "app/formats/etcd.h"
@@ -127,6 +129,9 @@ static enum ary_status detect_array(struct ary_json_stream *stream, const struct
 		*out = ary_consul_format();
 	else if (traits == (KEY | VALUE | WRANGLER) || traits == (NAME | WRANGLER))
 		*out = ary_cloudflare_format();
+	else if (stream->error.status != ARY_OK && !stream->has_ended)
+		return ary_fail(err, ARY_INVALID, "line %" PRIu64 ": %s", stream->reader->line,
+				stream->error.text);
 	else if (has_all(traits, KEY | VALUE))
 		return ary_fail(
 			err, ARY_INVALID,

@@ -243,7 +243,11 @@ static bool find_item(struct ary_json_stream *stream)
 
 static bool find_root(struct ary_json_stream *stream)
 {
-	if (ary_json_stream_peek(stream) != ARY_JSON_STREAM_END) {
+	const int first = ary_json_stream_peek(stream);
+
+	if (first == '`')
+		return refuse_syntax(stream, 0, "a code fence of Markdown; remove its lines");
+	if (first != ARY_JSON_STREAM_END) {
 		stream->roots++;
 		return true;
 	}

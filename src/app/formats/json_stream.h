@@ -22,12 +22,12 @@ struct ary_json_stream {
 	struct ary_buf value; /* the loaded value, as compact JSON */
 	unsigned depth;	      /* how many objects and arrays are open */
 	uint64_t roots;	      /* how many outermost values have begun */
+	bool has_ended;	      /* the parser has reached the end of the text */
 	/* Private. */
 	struct ary_bytes rest; /* of the last chunk */
 	uint64_t read_bytes;
 	uint64_t line_offset; /* where the current line begins */
 	uint64_t newlines;
-	bool has_ended;
 	bool needs_comma;
 	uint8_t closings[ARY_JSON_STREAM_DEPTH_MAX];
 };

@@ -62,6 +62,12 @@ TEST(an_ambiguous_text_is_refused_with_what_to_type)
 	expect_hint("{`id`:1}\n{", "--key FIELD");
 }
 
+TEST(a_syntax_error_that_hides_the_format_is_named_but_a_cut_is_not)
+{
+	expect_hint("[{`key`:`a`,\n`flags`:NaN,`value`:``}]", "line 2: not JSON at column 9");
+	expect_hint("[{`id`:tr", "--key FIELD");
+}
+
 TEST(a_mistyped_change_has_no_format)
 {
 	EXPECT("none", "{`CMD`:`Put`,`key`:`a`}");

@@ -95,6 +95,15 @@ TEST(a_syntax_error_has_its_line_and_column)
 	expect_refusal(members, "{}\n/* *\n", 2, "closing */");
 }
 
+TEST(a_markdown_fence_is_named)
+{
+	struct reading reading = {.text = ary_bytes_of("```json\n{}\n```\n")};
+
+	assert_int_equal(reading_run(&reading, ary_json_format()), ARY_CORRUPT);
+	assert_non_null(strstr(reading.error.text, "code fence"));
+	reading_release(&reading);
+}
+
 TEST(a_truncated_file_is_refused)
 {
 	expect_refusal_of_each_cut(members, "{`a`: -1.5e3, `b`: [true, {`c`: `\\u00e4`}]}");

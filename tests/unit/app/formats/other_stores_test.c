@@ -103,7 +103,7 @@ TEST(a_cloudflare_expiry_is_kept_unless_it_has_passed)
 	expect(cloudflare, PUT("`expiration`:2000000000"), "", "expired keys: a\n");
 	expect(cloudflare, PUT("`expiration`:2000000000.125"),
 	       TEXT_WITH("a", "b", "`expires`:2000000001000"), "");
-	expect(cloudflare, PUT("`expiration`:99999999999"),
+	expect(cloudflare, PUT("`expiration`:`99999999999`"),
 	       TEXT_WITH("a", "b", "`expires`:99999999999000"), "");
 	expect(cloudflare, PUT("`expiration`:1,`expiration_ttl`:3155760000"),
 	       "{`cmd`:`Set`,`key`:`a`,`ttl`:3155760000,`type`:`" ARY_READER_TEXT_TYPE
