@@ -119,7 +119,7 @@ static struct ary_bytes take_sep_line(struct ary_bytes *text)
 static enum ary_status refuse(const struct ary_csv_header *closest, struct ary_error *err)
 {
 	const bool lacks_key = lacks(closest, closest->key_name);
-	const char *hint = lacks_key ? "use --key COLUMN [--value COLUMN]"
+	const char *hint = lacks_key ? "use --key COLUMN [--value COLUMN], or add a header"
 				     : "use --value COLUMN, or only --key COLUMN";
 	struct ary_buf list = {.size = 0};
 	bool ok = true;
