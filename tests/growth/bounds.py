@@ -14,7 +14,7 @@ SLACK_INSTRUCTIONS, SLACK_FILES = 100000, 4
 TIMER_INSTRUCTIONS_PER_SECOND = 32000
 
 
-def find_excess(small, large, scale, timers, instructions_bound, files_bound):
+def find_excess(small, large, scale, timers, instructions_bound, files_bound, total_bound=None):
     """SMALL and LARGE are the Costs of one job. TIMERS multiplies the slack for timers. Returns a
     text for each bound that is exceeded."""
     slack = scale * (SLACK_INSTRUCTIONS + timers * TIMER_INSTRUCTIONS_PER_SECOND * large.seconds)
@@ -23,4 +23,6 @@ def find_excess(small, large, scale, timers, instructions_bound, files_bound):
                 if count > instructions_bound * small.instructions[name] + slack]
     if large.opened_files > files_bound * small.opened_files + SLACK_FILES:
         findings.append(f"{small.opened_files} opened files became {large.opened_files}")
+    if total_bound and large.instructions.total() > total_bound * small.instructions.total():
+        findings.append(f"the whole job costs more than {total_bound} times as much")
     return findings

@@ -22,12 +22,14 @@ from reads import LINEAR_READS, count_lists_of_names, count_reads
 from topologies import ELECTION
 from traffic import SEGMENT_BYTES, begin, expect_value, put, read_until
 
-# How each job may grow: its instructions, and its opened files. All other jobs must stay level.
+# How each job may grow: the instructions of each function, its opened files, and optionally all its
+# instructions. All other jobs must stay level.
 BOUNDS = {
     **dict.fromkeys(["start", "start without a hint file", "history", "backup", "daily backup",
                      "restore"], (LINEAR, LINEAR)),
     **dict.fromkeys(["stop", "stop that writes a hint file", "compaction", "first put", "metrics",
-                     "connect", "put for all watchers", *LINEAR_READS], (LINEAR, LEVEL))}
+                     "connect", "put for all watchers", *LINEAR_READS], (LINEAR, LEVEL)),
+    "import": (LINEAR, LEVEL, 12)}
 REQUESTS = 30  # of each kind
 # No timer ends a job.
 COMMON = ("--gather-us-max", "0", "--shutdown-timeout-ms", "10m")
@@ -397,10 +399,23 @@ def backups(site, size):
     expect_equal(site.run("get", "second", "--dir", site.folder + "/restored").stdout, b"2")
 
 
+def csv_rows(site: CountingSite, size: int) -> None:
+    """The last cell has as many lines as the table has rows."""
+    rows = "".join(f'{i:08};"a ""b""; c"\r\n' for i in range(size))
+    lines = "line\n" * size
+    table = site.save("table.csv", f'key;value\r\n{rows}last;"{lines}"'.encode())
+    store = ("--dir", site.folder + "/imported")
+    site.count_command("import", "import", table, *store)
+    expect_equal(site.run("get", "last", *store).stdout, lines.encode())
+    # The index rehashes nothing until its stripes are full, at some thousand keys.
+    site.ignore_functions("resize", "rehash")
+
+
 # The smaller size of each dimension.
 SIZES = {keys: 1000, large_values: 600, segments: 80, archive_files: 30, prefixes: 100,
          tokens: 200, watchers: 30, backups: 40, leader_segments: 80, replica_segments: 80,
-         long_polls: 50, cache_segments: 80, foreign_keys: 2000, value_bytes: 4000}
+         long_polls: 50, cache_segments: 80, foreign_keys: 2000, value_bytes: 4000,
+         csv_rows: 1000}
 # With other numbers of foreign keys, the last block of the log may be too short for a key index.
 SCALES_MAX = {prefixes: PREFIXES_MAX // TIMES // SIZES[prefixes], foreign_keys: 1,
               leader_segments: CLUSTER_SCALE_MAX, replica_segments: CLUSTER_SCALE_MAX}
