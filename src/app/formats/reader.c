@@ -10,7 +10,12 @@ enum ary_status ary_reader_step(const struct ary_format *format, struct ary_read
 {
 	if (reader->state == NULL)
 		reader->state = ary_alloc(format->state_bytes);
-	return format->step(reader, err);
+	/* A format may recover from an error, which must not reach the caller then. */
+	struct ary_error step_err = {.status = ARY_OK};
+	enum ary_status status = format->step(reader, &step_err);
+	if (status != ARY_OK && err != NULL)
+		*err = step_err;
+	return status;
 }
 
 void ary_reader_release(const struct ary_format *format, struct ary_reader *reader)

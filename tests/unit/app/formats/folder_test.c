@@ -60,6 +60,7 @@ static void restart(const char *path)
 	ary_reader_release(ary_folder_format(), &run.reader);
 	ary_buf_release(&run.parts);
 	run.reader = (struct ary_reader){.path = path, .yield = yield, .omit = omit};
+	run.error.status = ARY_OK;
 	run.events[0] = '\0';
 }
 
@@ -77,6 +78,7 @@ static enum ary_status read_until(const char *text)
 static void gives(const char *events)
 {
 	assert_int_equal(read_until(NULL), ARY_OK);
+	assert_int_equal(run.error.status, ARY_OK);
 	assert_string_equal(run.events, events);
 }
 
