@@ -57,7 +57,7 @@ struct ary_view {
 	uint64_t term;
 	uint64_t leader; /* the leader's member id; 0: no leader is known */
 	bool is_leader;	 /* this node is the leader, and has applied all entries of earlier terms */
-	uint64_t led_ms; /* without a leader: when this node lost it */
+	uint64_t led_ms; /* when the commit thread last saw a leader */
 	/* The next three arrays are indexed by peer. */
 	uint64_t ids[ARY_PEERS_MAX];	    /* member ids; 0: that peer is no member */
 	uint64_t match_seqs[ARY_PEERS_MAX]; /* match indexes, as far as known */
@@ -85,6 +85,7 @@ struct ary_progress {
 	bool are_lagging[ARY_MEMBERS_MAX];
 	enum ary_cluster_stall stall;
 	uint64_t leader; /* the id of the report's sender */
+	uint64_t received_ms;
 	/* To measure this node's lag: the leader had applied the seq `goal_seq` at the time
 	 * `goal_ms`. Until this node has applied that seq too, its lag is the time since
 	 * `goal_ms`. */

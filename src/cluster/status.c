@@ -182,6 +182,7 @@ bool ary_cluster_handle_progress(struct ary_cluster *cluster, size_t from, struc
 	memcpy(progress->are_lagging, received.are_lagging, sizeof(received.are_lagging));
 	progress->stall = received.stall;
 	progress->leader = leader;
+	progress->received_ms = now_ms;
 	/* `goal_seq` is a seq that the leader had applied at `goal_ms`. Keep both until this node
 	 * has applied that seq too, so that the age of `goal_ms` is this node's lag. */
 	if (seq >= progress->goal_seq) {
@@ -452,6 +453,12 @@ bool ary_cluster_is_cut_off(struct ary_cluster *cluster)
 		cut_off_ms = now_ms - view->led_ms;
 	else if (is_hung || (view->full >> cluster->options.peers.self & 1) != 0)
 		cut_off_ms = lag_ms(&cluster->progress, seq, now_ms);
+	/* A hung commit thread cannot update the view, so only silence shows a lost leader. */
+	if (is_hung && !(view->is_leader && view->voter_count == 1)) {
+		uint64_t heard_ms = ary_max_u64(view->led_ms, cluster->progress.received_ms);
+
+		cut_off_ms = ary_max_u64(cut_off_ms, now_ms - heard_ms);
+	}
 	ary_mutex_unlock(&cluster->lock);
 	return cut_off_ms >= limit_ms;
 }

@@ -133,3 +133,26 @@ TEST(a_node_that_lags_is_cut_off_only_if_its_disk_is_full_or_hangs)
 	hang();
 	assert_true(is_cut_off_after(0));
 }
+
+TEST(a_hung_follower_is_cut_off_when_the_reports_of_the_leader_stop)
+{
+	atomic_store(&cluster->election_ms, 60000);
+	cluster->view.is_leader = false;
+	assert_false(is_cut_off_after(1000));
+	hang();
+	assert_true(ary_cluster_handle_progress(cluster, 0, ary_bytes_of("")));
+	assert_false(is_cut_off_after(500));
+	assert_true(is_cut_off_after(100));
+}
+
+TEST(a_hung_leader_that_hears_no_successor_is_cut_off_unless_it_is_the_single_voter)
+{
+	atomic_store(&cluster->election_ms, 60000);
+	assert_false(is_cut_off_after(1000));
+	cluster->view.led_ms = ary_cluster_now_ms(cluster);
+	hang();
+	assert_false(is_cut_off_after(500));
+	assert_true(is_cut_off_after(100));
+	cluster->view.voter_count = 1;
+	assert_false(is_cut_off_after(0));
+}
