@@ -116,6 +116,11 @@ enum ary_status ary_gunzip_inflate(struct ary_gunzip *gunzip, struct ary_bytes *
 	return ARY_OK;
 }
 
+size_t ary_gunzip_dropped_bytes(const struct ary_gunzip *gunzip)
+{
+	return UNPACKED_BYTES - gunzip->stream.avail_out;
+}
+
 bool ary_gunzip_is_complete(const struct ary_gunzip *gunzip)
 {
 	return gunzip->is_complete;

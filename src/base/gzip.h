@@ -33,6 +33,9 @@ ARY_MUST_CHECK enum ary_status ary_gunzip_inflate(struct ary_gunzip *gunzip,
 						  struct ary_bytes *packed, struct ary_bytes *out,
 						  struct ary_error *err);
 
+/* After ary_gunzip_inflate has failed: returns the size of the output that it has dropped. */
+size_t ary_gunzip_dropped_bytes(const struct ary_gunzip *gunzip);
+
 /* Whether the input so far ends with a complete gzip stream. */
 bool ary_gunzip_is_complete(const struct ary_gunzip *gunzip);
 

@@ -298,13 +298,14 @@ static void merge_pairs(struct ary_backup_folder *folder)
 }
 
 /* Replaces FILE, which is loaded, by its NAME.gz if that has more, as after an interrupted gunzip.
- * A shorter NAME.gz must not hide damage in FILE. */
+ * The shorter file must not hide damage in the longer one. */
 static void choose_of_pair(struct ary_dir *dir, struct ary_backup_file *file)
 {
 	struct ary_backup_file gzip = ary_backup_file_gzip_of(file);
 
 	ary_backup_file_load(dir, &gzip);
-	if (file->last.end > 0 ? is_newer(&gzip.last, &file->last) : gzip.size > file->size)
+	bool are_intact = file->last.end > 0 && gzip.last.end > 0;
+	if (are_intact ? is_newer(&gzip.last, &file->last) : gzip.size > file->size)
 		*file = gzip;
 }
 

@@ -66,8 +66,10 @@ static enum ary_status advance(struct gzip_file *file, struct ary_error *err)
 					    : ary_fail(err, ARY_NO_MEMORY, "no memory to unpack");
 	}
 	enum ary_status status = ary_gunzip_inflate(pass->gunzip, &pass->unread, &text, err);
-	if (status != ARY_OK)
+	if (status != ARY_OK) {
+		pass->end += ary_gunzip_dropped_bytes(pass->gunzip);
 		return ary_error_wrap(err, status, "%s", file->name);
+	}
 	if (text.size == 0)
 		return read_input(file, err);
 	if (window->size > ARY_GZIP_FILE_BACK_BYTES) {
@@ -82,7 +84,7 @@ static enum ary_status advance(struct gzip_file *file, struct ary_error *err)
 }
 
 /* Moves the window to the byte at OFFSET, or to the end of the file if that comes first. Sets
- * *END_OUT to the offset after the window, even after a failure. */
+ * *END_OUT to the offset after the window, or to that of a failure. */
 static enum ary_status seek(struct gzip_file *file, uint64_t offset, uint64_t *end_out,
 			    struct ary_error *err)
 {

@@ -203,6 +203,10 @@ static enum ary_exit explain(const struct ary_backup_folder *folder, size_t inde
 		return ary_complain(ARY_EXIT_STORE, "%s %s; nothing was restored", file->name,
 				    kind);
 	ary_warn("%s; nothing was restored", err->text);
+	if (file->is_paired && file->is_compressed)
+		ary_warn("the plain file is shorter, and may lack changes; to try it, "
+			 "restore %s/%.*s",
+			 folder->path, (int)ary_gzip_file_stem(file->name).size, file->name);
 	if (suggest(folder, index, at) || err->status != ARY_CORRUPT || file->size == 0)
 		return ARY_EXIT_STORE;
 	return ary_complain(ARY_EXIT_STORE,

@@ -91,6 +91,13 @@ for bytes in 0 200000 "$(wc -c <early)"; do
 	head -c "$bytes" whole >"$name"
 	restores two f
 done
+# The longer file is damaged at its end.
+head -c -1 intact >"$name.gz"
+refuses "shorter.* restore $name$" f
+{ head -c -8 intact; printf 'bad size'; } >"$name.gz"
+refuses 'nothing was restored' f
+restores one "$name"
+cp intact "$name.gz"
 touch -d '2 days ago' "$name"
 sed -n 's|^    find /backup \(.*gzip\)|find f \1|p' "$top/docs/BACKUP.md" >recipe
 sh recipe </dev/null 2>said || :
