@@ -197,6 +197,8 @@ class Retries {
 }
 
 export class Failover {
+  /** @type {Map<string, Slots>} the one slot for a long poll of each awaited lock, by path */
+  lockSlots = new Map()
   #nodes
   #slots = new Slots()
 

@@ -4,6 +4,7 @@ import {backoff, now, sleep} from './clock.js'
 import {AryavarthError, LockLost, Locked, OutcomeUnknown, isTransient} from './errors.js'
 import {pathOf} from './keys.js'
 import {checkOptions, headersOf, jsonOf, seqOf, ttlOf} from './messages.js'
+import {Slots} from './slots.js'
 import {encode} from './values.js'
 
 /** @typedef {import('./client.js').CallOptions} CallOptions */
@@ -143,13 +144,32 @@ export class Lock {
   }
 
   /**
-   * Long poll. Returns whether the lock has become free.
+   * Returns whether the lock has become free. Its waiters take turns on one connection.
    * @param {number} deadline
    * @param {CallOptions} options
    */
   async #awaitRelease(deadline, options) {
-    const idle = Math.floor(Math.min(POLL_SECONDS, deadline - now()))
     const path = pathOf(this.#key.endsWith('.lock') ? this.#key : `${this.#key}.lock`)
+    const {lockSlots} = this.#failover
+    const slot = lockSlots.get(path) ?? new Slots(1)
+    let hasTurn = false
+    lockSlots.set(path, slot)
+    try {
+      hasTurn = await slot.acquire(Math.min(POLL_SECONDS, deadline - now()), options.signal)
+      return hasTurn && await this.#longPoll(path, deadline, options)
+    } finally {
+      if (hasTurn) slot.release()
+      if (lockSlots.get(path)?.isUnused) lockSlots.delete(path)
+    }
+  }
+
+  /**
+   * @param {string} path
+   * @param {number} deadline
+   * @param {CallOptions} options
+   */
+  async #longPoll(path, deadline, options) {
+    const idle = Math.floor(Math.min(POLL_SECONDS, deadline - now()))
     const headers = {'if-none-match': '*', prefer: `wait=${idle}`}
     const request = {path, headers, idle, isLong: true, mayBeMissing: true}
     return idle > 0 &&

@@ -5,11 +5,20 @@ import {now, sleep} from './clock.js'
 const SLOTS = 64
 
 export class Slots {
-  #free = SLOTS
+  #count
+  #free
   /** @type {Set<() => void>} */
   #waiting = new Set()
   // The iterator of a Set sees later members, and skips deleted ones.
   #queue = this.#waiting.values()
+
+  constructor(count = SLOTS) {
+    this.#count = this.#free = count
+  }
+
+  get isUnused() {
+    return this.#free === this.#count
+  }
 
   /**
    * Returns whether the caller has got a slot in time. It must then call `release`.

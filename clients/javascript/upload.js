@@ -1,18 +1,27 @@
 // SPDX-License-Identifier: MIT
 // The body of `setStream`. fetch reports no progress, so the pace of its reads stands for that.
 import {now} from './clock.js'
+import {checkText} from './values.js'
 
 const CHUNK_BYTES = 16384
 
 /** @param {AsyncIterable<unknown> | Iterable<unknown>} source */
 async function* smallChunksOf(source) {
-  for await (const chunk of source) {
-    const view = typeof chunk === 'string' ? new TextEncoder().encode(chunk) : chunk
+  let half = '' // of a surrogate pair that is split over two chunks
+  for await (let view of source) {
+    if (typeof view === 'string') {
+      const text = half + view
+      half = /[\ud800-\udbff]/.test(text.slice(-1)) ? text.slice(-1) : ''
+      view = new TextEncoder().encode(checkText(half ? text.slice(0, -1) : text))
+    } else {
+      checkText(half)
+    }
     if (!ArrayBuffer.isView(view)) throw new TypeError('a stream must yield bytes or text')
     const bytes = new Uint8Array(view.buffer, view.byteOffset, view.byteLength)
     // These are copies, because the source may fill its buffer again.
     for (let i = 0; i < bytes.length; i += CHUNK_BYTES) yield bytes.slice(i, i + CHUNK_BYTES)
   }
+  checkText(half)
 }
 
 export class Upload {

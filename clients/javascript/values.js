@@ -49,16 +49,19 @@ function parse(text) {
     typeof value === 'string' && value.startsWith(tag) ? BigInt(value.slice(tag.length)) : value)
 }
 
+/** @param {string} text Returns it, if UTF-8 can encode it. */
+export function checkText(text) {
+  if (SURROGATE.test(text)) throw new TypeError('a text must not have an unpaired surrogate')
+  return text
+}
+
 /**
  * Bytes are copied, so that a later attempt sends the same value.
  * @param {unknown} value
  * @returns {{body: string | Uint8Array, type: string}}
  */
 export function encode(value) {
-  if (typeof value === 'string') {
-    if (SURROGATE.test(value)) throw new TypeError('a text must not have an unpaired surrogate')
-    return {body: value, type: 'text/plain; charset=utf-8'}
-  }
+  if (typeof value === 'string') return {body: checkText(value), type: 'text/plain; charset=utf-8'}
   const view =
     classOf(value) === 'ArrayBuffer' ? new DataView(/** @type {ArrayBuffer} */ (value)) : value
   if (!ArrayBuffer.isView(view)) return {body: stringify(value), type: 'application/json'}

@@ -4,11 +4,11 @@
 // clocks. A supplied `fetch` stands in for the server. ARYAVARTH_SEED chooses the inputs.
 import assert from 'node:assert/strict'
 import {createHash, randomInt} from 'node:crypto'
-import {getEventListeners} from 'node:events'
+import {getEventListeners, once} from 'node:events'
 import {createReadStream} from 'node:fs'
 import {inspect} from 'node:util'
 import {parseAddresses} from '../../clients/javascript/addresses.js'
-import {LockLost, Unavailable, connect} from '../../clients/javascript/client.js'
+import {LockLost, Locked, Unavailable, connect} from '../../clients/javascript/client.js'
 import {keyOf, pathOf} from '../../clients/javascript/keys.js'
 import {decode, encode} from '../../clients/javascript/values.js'
 import {check, pause, report} from '../clients/browse/servers.mjs'
@@ -157,6 +157,47 @@ await check('calls beyond 64 wait unsent, but the renewal of a lock does not', a
     assert.equal(sent, 200)
   }
   await kv.lock('k', {ttl: 3600, interval: 0.05}, () => burst().then(burst))
+})
+
+await check('the waiters of one lock share one long poll, and delay no other lock', async () => {
+  const polled = []
+  let open, isOpen = false
+  const gate = new Promise(resolve => (open = resolve))
+  const kv = clientOf(async (url, {signal}) => {
+    if (url.includes('lock='))
+      return new Response('{"seq":1,"deleted":1}', {status: isOpen ? 200 : 423})
+    if (url.endsWith('.lock')) polled.push(url.split('/').pop())
+    await Promise.race([gate, once(signal, 'abort')])
+    signal.throwIfAborted()
+    return new Response('{"type":"/problems/key-not-found"}', {status: 404})
+  })
+  const first = new AbortController()
+  const aborted = kv.lock('a', {signal: first.signal}, assert.fail)
+  const calls = [...'a'.repeat(100), 'b'].map(key => kv.lock(key, () => {}))
+  await assert.rejects(kv.lock('a', {wait: 0.05}, assert.fail), Locked)
+  while (!polled.includes('b.lock')) await pause(1)
+  assert.deepEqual(polled, ['a.lock', 'b.lock'])
+  first.abort()
+  await assert.rejects(aborted, {name: 'AbortError'})
+  isOpen = true
+  open()
+  await Promise.all(calls)
+  assert.equal(polled.length, 102)
+})
+
+await check('a stream of text may split a surrogate pair, but not leave one unpaired', async () => {
+  const stored = []
+  const kv = clientOf(async (url, {body, signal}) => {
+    const text = await Promise.race([new Response(body).text(), once(signal, 'abort')])
+    signal.throwIfAborted()
+    stored.push(text)
+    return new Response(null, {headers: {etag: '"7"'}})
+  })
+  const [high, low] = '😀'.split('')
+  await kv.setStream('k', ['a' + high, '', low + high, low, '😀'])
+  for (const chunks of [[low], ['a', high], [high, 'a'], [high, Buffer.from('a'), low]])
+    await assert.rejects(kv.setStream('k', chunks), /unpaired surrogate/)
+  assert.deepEqual(stored, ['a😀😀😀'])
 })
 
 await check('by default, an upload may drain for a minute after its last chunk', async () => {

@@ -35,6 +35,7 @@ sys.path.insert(0, PACKAGE)
 import aryavarth  # noqa: E402
 from aryavarth._addresses import parse_addresses  # noqa: E402
 from aryavarth._calls import Calls  # noqa: E402
+from aryavarth._cluster import Cluster  # noqa: E402
 from aryavarth._protocol import Feed  # noqa: E402
 
 SEED = int(os.environ.get("SEED", "1"))
@@ -245,6 +246,34 @@ async def test_calls_beyond_64_wait_unsent_and_cancellations_leak_no_slot():
                 for task in tasks:
                     task.cancel()
                 await asyncio.wait(tasks)
+
+
+async def test_the_waiters_of_one_lock_share_one_long_poll_and_delay_no_other_lock(url):
+    async def take(key, **options):
+        async with kv.lock(key, **options):
+            pass
+
+    async def spy(cluster, request, deadline):
+        if request.is_idle:
+            polls.append(request)
+        reply = await send(cluster, request, deadline)
+        answered.add(asyncio.current_task())
+        return reply
+
+    polls, answered, send = [], set(), Cluster.send
+    with patch.object(Cluster, "send", spy):
+        async with async_client(url) as kv:
+            async with kv.lock("turns/a"), kv.lock("turns/b"):
+                first = asyncio.create_task(take("turns/a"))
+                await asyncio.to_thread(wait_for, "the first waiter polls", lambda: polls)
+                tasks = [asyncio.create_task(take(f"turns/{name}")) for name in "aaaaaaaab"]
+                with raises(aryavarth.Locked):
+                    await take("turns/a", wait=0.1)
+                await asyncio.to_thread(wait_for, "all wait", lambda: answered.issuperset(tasks))
+                expect_equal(len(polls), 2)
+                first.cancel()
+                await asyncio.to_thread(wait_for, "the next waiter polls", lambda: len(polls) >= 3)
+            await asyncio.gather(*tasks)
 
 
 async def test_a_burst_of_writes_succeeds(url):

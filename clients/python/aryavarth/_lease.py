@@ -93,7 +93,7 @@ class Lease(Generic[Event]):
             if now() >= end:
                 raise Locked(f"another client holds the lock of {self.key!r}", 423)
             is_waiting = True
-            await self._await_release(min(end - now(), LONG_POLL_SECONDS))
+            await self._await_release(end)
 
     async def _try(self) -> bool:
         reply = await self._put("false", now() + self._timeout)
@@ -111,7 +111,18 @@ class Lease(Generic[Event]):
             raise LockLost(f"acquiring the lock of {self.key!r} took its whole TTL; raise the ttl")
         return True
 
-    async def _await_release(self, limit: float) -> None:
+    async def _await_release(self, end: float) -> None:
+        """The tasks that wait for one lock take turns on one connection."""
+        slot = self._cluster.runtime.slots(self._lock_key, 1)
+        if slot and not await slot.acquire(min(end - now(), LONG_POLL_SECONDS)):
+            return
+        try:
+            await self._long_poll(min(end - now(), LONG_POLL_SECONDS))
+        finally:
+            if slot:
+                slot.release()
+
+    async def _long_poll(self, limit: float) -> None:
         """A long poll takes whole seconds. If it fails, the next acquisition tells why."""
         if limit >= 1:
             headers = {"if-none-match": "*", "prefer": f"wait={int(limit)}"}

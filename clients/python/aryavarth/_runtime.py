@@ -13,7 +13,7 @@ from collections import OrderedDict
 from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable, Generator
 from contextlib import suppress
 from typing import Any, Generic, Protocol, TypeVar
-from weakref import WeakKeyDictionary
+from weakref import WeakValueDictionary
 
 T = TypeVar("T")
 IDLE_THREAD_SECONDS = 1
@@ -71,8 +71,8 @@ class Runtime(Protocol):
     def owner(self) -> object:
         """Identifies the callers that may share a connection."""
 
-    def slots(self) -> "Slots | None":
-        """Limits the concurrent requests. None: the number of threads does."""
+    def slots(self, name: str = "", count: int = SLOTS) -> "Slots | None":
+        """Limits the concurrent requests that share NAME. None: the number of threads does."""
 
 
 async def sleep(runtime: Runtime, seconds: float) -> None:
@@ -152,7 +152,7 @@ class Threads:
     def owner(self) -> object:
         return os.getpid()
 
-    def slots(self) -> None:
+    def slots(self, name: str = "", count: int = SLOTS) -> None:
         return None
 
 
@@ -179,8 +179,8 @@ class _TaskFlag:
 class Slots:
     """A semaphore with a timeout. Without it, one `gather` takes all of a server's connections."""
 
-    def __init__(self) -> None:
-        self._free = SLOTS
+    def __init__(self, count: int) -> None:
+        self._free = count
         self._waiting: OrderedDict[Flag, bool] = OrderedDict()
 
     async def acquire(self, seconds: float) -> bool:
@@ -205,7 +205,8 @@ class Slots:
 
 class Tasks:
     def __init__(self) -> None:
-        self._slots: WeakKeyDictionary[object, Slots] = WeakKeyDictionary()  # by event loop
+        # By event loop and name. A semaphore that no call refers to is wholly free, and can go.
+        self._slots: WeakValueDictionary[object, Slots] = WeakValueDictionary()
         self._tasks: set[asyncio.Task[Any]] = set()  # the loop has only weak references
 
     def flag(self) -> Flag:
@@ -222,8 +223,8 @@ class Tasks:
             return os.getpid(), asyncio.get_running_loop()
         return None
 
-    def slots(self) -> Slots:
-        return self._slots.setdefault(asyncio.get_running_loop(), Slots())
+    def slots(self, name: str = "", count: int = SLOTS) -> Slots:
+        return self._slots.setdefault((asyncio.get_running_loop(), name), Slots(count))
 
     async def settle(self) -> None:
         """Lets the tasks of a closed client end."""

@@ -115,6 +115,15 @@ test('a logout during a save with a lost response is not undone by its retry', a
   assert.equal(await sessions().get('left'), null)
 })
 
+test('a save that begins after the logout stores the session again', async () => {
+  const store = sessions()
+  await store.set('slow', {user: 1})
+  const loaded = await store.get('slow')
+  await store.destroy('slow')
+  await store.set('slow', loaded)
+  assert.deepEqual(await store.get('slow'), {user: 1})
+})
+
 test('touches do not starve a save, and its last try revives nothing', async () => {
   let replay
   const client = connect({fetch: async (url, request) => {
