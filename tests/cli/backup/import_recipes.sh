@@ -38,11 +38,13 @@ done
 cat >bin/redis-cli <<'END'
 #!/bin/sh
 case $* in
-*' 0') printf '%s\n' 'next 7 0' '{"cmd":"Set","key":"a","value":"1"}' ;;
+*' 0') printf '%s\n' 'next 7 0' '3 0 3' keyone ;;
 *) echo 'LOADING Redis is loading the dataset in memory' ;;
 esac
 END
 refuses Redis "the second page is an error"
+printf '#!/bin/sh\nprintf "next 0 0\\n3 0 3\\nkeyon"\n' >bin/redis-cli
+refuses Redis "a page is cut off"
 
 stop_server TERM
 finish
