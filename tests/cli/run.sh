@@ -131,11 +131,11 @@ stop_server TERM
 refused prod/ "$host"
 refused app/ 'other shards' --dir data
 
-"$aryavarth" token app read prod/ >tokens 2>token
+"$aryavarth" token app read prod/ >tokens 2>app.token
 serve --dir local --tokens tokens
 ARYAVARTH_SERVER=$server_url
-expect 0 run --token-file token prod/ -- sh -c 'echo "$A ${ARYAVARTH_TOKEN-none}"'
+expect 0 run --token-file app.token prod/ -- sh -c 'echo "$A ${ARYAVARTH_TOKEN-none}"'
 printed '2 none\n'
-refused p 'token may not read' --token-file token
+refused p 'token may not read' --token-file app.token
 stop_server TERM
 finish
