@@ -81,6 +81,9 @@ ask 201 -T large "$server_url/keys/large/A"
 ask 201 -T large "$server_url/keys/large/B"
 expect 0 export --prefix large/ --format json
 jq -j .B out | cmp - large
+cat large large large >larger
+ask 204 -T larger "$server_url/keys/large/A"
+refused large/ 'more than 4 MiB: large/A'
 
 # ---- The process ----
 

@@ -12,7 +12,7 @@
 #include "base/alloc.h"
 #include "log/placement_map.h"
 
-enum { VALUE_BYTES_MAX = 4 * 1024 * 1024, HELD_BYTES_MAX = 32 * 1024 * 1024 };
+enum { VALUE_BYTES_MAX = 4 * 1024 * 1024, HELD_BYTES_MAX = 16 * 1024 * 1024 };
 
 /* The feed of one prefix. */
 struct loader {

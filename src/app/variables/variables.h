@@ -5,7 +5,7 @@
  *
  * The functions that return an exit code print errors to standard error.
  *
- * Threads: one. Limits: 4 MiB for a value, and 32 MiB in all. */
+ * Threads: one. Limits: 4 MiB for a value, and 16 MiB in all. */
 #ifndef ARY_APP_VARIABLES_VARIABLES_H
 #define ARY_APP_VARIABLES_VARIABLES_H
 
