@@ -66,6 +66,7 @@ NOT_RUN = {
     "selects a report or a shard, and no keys": ["/compact?run", "/places?peer"],
     "runs in the dimensions of a cluster": ["/cluster", "/cluster?progress", "cluster"],
     "writes": ["set", "rm", "incr", "expire", "patch", "import", "restore", "lock"],
+    "reads the same feed as export --prefix": ["run"],
     "works on the whole store": ["serve", "compact", "verify", "salvage", "backup"],
     "uses no keys": ["cluster-key", "token", "version", "help"]}
 

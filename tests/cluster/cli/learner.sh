@@ -35,6 +35,8 @@ check "it is ready for reads" ask_retrying 200 "$url_2/readyz?reads"
 check "it takes writes" ask_retrying 204 -X PUT -d 2 "$url_2/keys/a"
 check "which the other has" [ "$(curl -s "$url_1/keys/a")" = 2 ]
 check "with the same tag" [ "$(tag_of "$url_1/keys/a")" = "$(tag_of "$url_2/keys/a")" ]
+wait_for expect 0 run --server "$url_2" '' -- printenv a
+printed '2\n'
 expect 3 cluster lead "$host:7072" --server "$url_1" --timeout-ms 20000
 complained 'is a read replica, which cannot be the leader'
 
