@@ -228,9 +228,9 @@ static const struct ary_command commands[] = {
 	  .help = "load .env, CSV or JSON files, a folder, or an export",
 	  .more = "Also reads change lines: exports, backups, and segments in the order of ls -v. "
 	    "Checks all files first, and applies nothing if one is malformed. FILE - is standard "
-	    "input; without the options below, it has change lines, which are applied as they "
-	    "arrive. An import is not atomic: if a write fails, the earlier ones stay. Prints a "
-	    "summary. Standard error names what is not imported.",
+	    "input; give it a --format, unless it has change lines, which are applied as they "
+	    "arrive. An import is not atomic: if a write fails, the earlier ones stay. $NAME in a "
+	    "value is not expanded. Standard error names what is not imported.",
 	  .examples = "aryavarth import .env --prefix app/ --server 127.0.0.1:8080\n"
 		      "aryavarth import users.csv --key id --prefix user/ --dry-run\n"
 		      "aryavarth import export.jsonl --strip-prefix prod/ --prefix test/\n",
@@ -287,12 +287,13 @@ static const struct ary_command commands[] = {
 	    "keys that did not exist then. Unchanged keys stay untouched. If somebody writes a key "
 	    "while the command runs, that write stays, and counts in 'conflicts'. An undo makes "
 	    "new changes, so you can undo it, too. Prints a summary, with one name and its number "
-	    "per line. To undo one change, find it with 'aryavarth get --versions KEY', and give "
-	    "--at the revision before its seq. The store's --history limits how far back --at can "
-	    "go.",
+	    "per line. To go back before a change, find it with 'aryavarth get --versions KEY', "
+	    "and give --at the revision before its seq. That undoes all later changes below the "
+	    "prefix, too. To restore just one key, use its history in the console. The store's "
+	    "--history limits how far back --at can go.",
 	  .examples = "aryavarth undo --at 2h --prefix notes/ --dry-run\n"
 		      "aryavarth undo --at 2h --prefix notes/\n"
-		      "aryavarth undo --at 41 --prefix app/PORT --server 127.0.0.1:8080\n",
+		      "aryavarth undo --at 41 --prefix app/ --server 127.0.0.1:8080\n",
 	  .if_too_many = "Type --prefix before the prefix: aryavarth undo --at 2h --prefix "
 			 "PREFIX",
 	  .on_ok = "the changes are undone, except for conflicts",

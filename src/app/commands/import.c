@@ -142,14 +142,15 @@ static enum ary_exit print_lines(const struct ary_import_source *inputs)
 	return status == ARY_OK ? ARY_EXIT_OK : ary_complain(ARY_EXIT_STORE, "%s", err.text);
 }
 
-static void print_summary(size_t file_count, const struct ary_importer_report *report)
+static void print_summary(const struct ary_import_files *files,
+			  const struct ary_importer_report *report)
 {
 	/* Do not count the empty lines that the import source puts between files. */
-	const uint64_t separators = file_count - 1;
+	const uint64_t separators = files->count - 1;
 
-	printf("files %zu\n", file_count);
+	printf("files %zu\n", files->count);
 	printf("lines %" PRIu64 "\n", report->lines - separators);
-	printf("sets %" PRIu64 "\n", report->sets);
+	printf("sets %" PRIu64 "\n", ary_import_sets(files->config, report));
 	printf("removes %" PRIu64 "\n", report->removes);
 	printf("skipped %" PRIu64 "\n", report->skipped - separators);
 	if (report->conflicts > 0)
@@ -165,7 +166,7 @@ static enum ary_exit apply(const struct ary_import_source *inputs,
 	enum ary_exit code = can_fan_out(inputs->config) ? ary_import_shards(inputs, report)
 							 : import(inputs, report);
 	if (code == ARY_EXIT_OK)
-		print_summary(inputs->files->count, report);
+		print_summary(inputs->files, report);
 	return code;
 }
 

@@ -34,8 +34,8 @@ uint64_t ary_conversion_offset(const struct ary_conversion *conversion);
 /* Takes CONVERSION, which may be NULL. */
 void ary_conversion_close(struct ary_conversion *conversion);
 
-/* Prefixes the text of ERR with the place in FILE that gives the change line LINE, counted from
- * 1. */
+/* Prefixes the text of ERR with the line and key of FILE that give the change line LINE, counted
+ * from 1. */
 void ary_conversion_locate(struct ary_import_files *files, struct ary_import_file *file,
 			   uint64_t line, struct ary_error *err);
 

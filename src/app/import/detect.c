@@ -18,6 +18,14 @@
 
 enum { HEAD_BYTES = 64 * 1024 };
 
+static const char *const csv_suffixes[] = {"csv", "tsv", NULL};
+static const char *const env_suffixes[] = {"env", NULL};
+static const char *const json_suffixes[] = {"json", NULL};
+static const char *const lines_suffixes[] = {"jsonl", "ndjson", NULL};
+/* These have NAME=VALUE too, but their own rules for quotes and escapes. */
+static const char *const unlike_env_suffixes[] = {"properties", "ini", "toml",	"tfvars", "conf",
+						  "cfg",	"sh",  "envrc", NULL};
+
 static uint8_t buffer[HEAD_BYTES];
 
 const struct ary_format *ary_detect_named(const char *name)
@@ -79,25 +87,43 @@ static struct ary_bytes read_head(struct ary_import_file *file)
 	return head;
 }
 
-/* Whether WORD follows a dot in the last name of PATH, as "env" does in .env.local. */
-static bool has_suffix(const char *path, const char *word)
+/* Whether one of WORDS, which end with NULL, follows a dot in the last name of PATH, as "env" does
+ * in .env.local. */
+static bool has_suffix(const char *path, const char *const *words)
 {
 	const char *slash = strrchr(path, '/');
 	struct ary_bytes rest;
 
 	(void)ary_bytes_cut(ary_bytes_of(slash != NULL ? slash : path), '.', &rest);
 	while (rest.size > 0) {
-		if (ary_bytes_are_caseless(ary_bytes_cut(rest, '.', &rest), word))
-			return true;
+		const struct ary_bytes suffix = ary_bytes_cut(rest, '.', &rest);
+
+		for (size_t i = 0; words[i] != NULL; i++) {
+			if (ary_bytes_are_caseless(suffix, words[i]))
+				return true;
+		}
 	}
 	return false;
+}
+
+static enum ary_status detect_json(struct ary_import_file *file, struct ary_bytes head,
+				   bool has_names, struct ary_error *err)
+{
+	enum ary_status status = ary_json_detect_format(head, has_names, &file->format, err);
+
+	if (file->format == ary_json_format() && !has_names &&
+	    has_suffix(file->path, lines_suffixes))
+		return ary_fail(err, ARY_INVALID,
+				"the file has one record; add --key FIELD to store it, "
+				"or --format json to store its members");
+	return status;
 }
 
 static enum ary_status detect_text(const struct ary_import_files *files,
 				   struct ary_import_file *file, struct ary_error *err)
 {
 	const bool has_names = files->key_name != NULL || files->value_name != NULL;
-	const bool is_named_table = has_suffix(file->path, "csv") || has_suffix(file->path, "tsv");
+	const bool is_named_table = has_suffix(file->path, csv_suffixes);
 
 	if (!has_names && begins_with_change(file))
 		return ARY_OK;
@@ -106,14 +132,14 @@ static enum ary_status detect_text(const struct ary_import_files *files,
 	const struct ary_bytes head = read_head(file);
 	const struct ary_bytes start = ary_bytes_skip_space(head);
 	if (!is_named_table && start.size > 0 && memchr("{[/", start.data[0], 3) != NULL)
-		return ary_json_detect_format(head, has_names, &file->format, err);
-	if (!is_named_table && has_suffix(file->path, "json"))
+		return detect_json(file, head, has_names, err);
+	if (!is_named_table && has_suffix(file->path, json_suffixes))
 		file->format = ary_json_format();
-	else if (!is_named_table && has_suffix(file->path, "env"))
+	else if (!is_named_table && has_suffix(file->path, env_suffixes))
 		file->format = ary_env_format();
 	else if (is_named_table || has_names || ary_csv_is_table(head, NULL, NULL))
 		file->format = ary_csv_format();
-	else
+	else if (!has_suffix(file->path, unlike_env_suffixes))
 		file->format = ary_env_detect(head) ? ary_env_format() : NULL;
 	return ARY_OK;
 }
@@ -124,7 +150,7 @@ static bool note_store_file(void *context, const char *name)
 	bool *has_store_files = context;
 	uint64_t segment;
 
-	*has_store_files = has_suffix(name, "jsonl") ||
+	*has_store_files = has_suffix(name, lines_suffixes) ||
 			   ary_filename_parse(name, &segment) == ARY_FILENAME_SEGMENT;
 	return !*has_store_files;
 }
@@ -161,7 +187,7 @@ enum ary_exit ary_detect_format(const struct ary_import_files *files, struct ary
 	struct ary_error err;
 
 	file->format = ary_detect_named(files->config->import_format);
-	if (file->format == NULL && file->is_repeatable && detect(files, file, &err) != ARY_OK)
+	if (file->format == NULL && !file->is_stream && detect(files, file, &err) != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s: %s; nothing was applied", file->path,
 				    err.text);
 	file->is_foreign = file->format != NULL;

@@ -43,6 +43,13 @@ ARY_MUST_CHECK enum ary_status ary_import_send(const struct ary_import_source *i
 enum ary_exit ary_import_shards(const struct ary_import_source *inputs,
 				struct ary_importer_report *report);
 
+/* The Sets of REPORT, for a summary. Those that --if-absent has prevented do not count. */
+static inline uint64_t ary_import_sets(const struct ary_config *config,
+				       const struct ary_importer_report *report)
+{
+	return report->sets - (config->import_if_absent ? report->conflicts : 0);
+}
+
 /* After the lines of a shard were imported, warns if STORE now does not know which keys it owns, or
  * is not sharded and so owns all keys. If STORE is NULL, checks CONFIG's server instead. */
 void ary_import_warn_shard(const struct ary_config *config, struct ary_store *store);

@@ -15,9 +15,8 @@ bool ary_import_files_are_rewritten(const struct ary_config *config)
 
 static bool needs_two_passes(const struct ary_config *config)
 {
-	return ary_import_files_are_rewritten(config) || config->import_dry_run ||
-	       config->is_set[ARY_OPTION_import_format] || config->is_set[ARY_OPTION_key_name] ||
-	       config->is_set[ARY_OPTION_value_name];
+	return ary_import_files_are_rewritten(config) || config->is_set[ARY_OPTION_import_format] ||
+	       config->is_set[ARY_OPTION_key_name] || config->is_set[ARY_OPTION_value_name];
 }
 
 static enum ary_status append(struct ary_import_file *file, struct ary_bytes bytes,
@@ -70,7 +69,8 @@ enum ary_status ary_import_files_open(const struct ary_config *config, struct ar
 
 		file->path = config->arguments[i];
 		file->is_repeatable = ary_input_repeatable(file->path, &file->size);
-		if (!file->is_repeatable && needs_two_passes(config))
+		file->is_stream = !file->is_repeatable && !needs_two_passes(config);
+		if (!file->is_repeatable && (!file->is_stream || config->import_dry_run))
 			status = copy(file, err);
 	}
 	return status;

@@ -14,6 +14,7 @@ struct ary_import_file {
 	const char *path; /* borrowed from the config */
 	uint64_t size;	  /* 0: unknown */
 	bool is_repeatable;
+	bool is_stream; /* a pipe that must have change lines, also in a dry run */
 	/* A pipe that was read to its end. Its first MiB needs no temporary file. */
 	bool is_copied;
 	struct ary_buf head;

@@ -58,7 +58,7 @@ static void send_spool(struct importing *importing, size_t i)
 	outcome->has_lines = true;
 	if (ary_import_send(&lines, &topology->shards[i < topology->count ? i : 0]->server,
 			    &report) == ARY_OK) {
-		outcome->sets += report.sets;
+		outcome->sets += ary_import_sets(topology->config, &report);
 		outcome->removes += report.removes;
 		importing->conflicts += report.conflicts;
 		return;

@@ -56,6 +56,11 @@ refused 'line 5, key a: the key is repeated' --format csv <(cat twice.csv)
 refused 'table, line 2, key A: .*--max-key-bytes' --prefix ab --max-key-bytes 2 table
 echo 'some words' >notes
 refused 'type --format with env, csv' notes
+cp variables app.properties
+refused 'type --format with env, csv' app.properties
+refused 'type --format with env, csv' --dry-run <(cat variables)
+echo '{"id":1}' >one.jsonl
+refused 'one record; add --key' one.jsonl
 refused 'cannot open missing.env' missing.env
 refused 'import it alone' variables site
 touch site/backup-1.jsonl

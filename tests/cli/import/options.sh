@@ -30,7 +30,7 @@ try_store() {
 	store=$1
 	expect 0 set "$store" "$2B" old
 	expect 0 import "$store" --prefix "$2" --if-absent .env .env.local
-	has out '^conflicts 1$'
+	has out '^sets 2$' '^conflicts 1$'
 	holds_value "$2A" last
 	holds_value "$2B" old
 	holds_value "$2C" local
