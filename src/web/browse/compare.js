@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 // How two texts differ, line by line.
 
-const LINES_AROUND = 3 // are shown before the first difference, and after the last one
 const PAIRS_MAX = 4e6 // of lines are compared; in longer texts all lines between count as changed
 
 // Says what turns lines A into B: '-' removes a line, '+' adds one, and ' ' keeps one.
@@ -23,14 +22,14 @@ function compareAll(a, b) {
   return [...lines, ...mark('+', b.slice(j))]
 }
 
-// The same, without the lines that are far from any difference.
+// The same, but faster if A and B begin or end alike.
 function compareLines(a, b) {
   const shorter = Math.min(a.length, b.length)
   let start = 0
   while (start < shorter && a[start] === b[start]) start++
   let end = 0
   while (end < shorter - start && a.at(-1 - end) === b.at(-1 - end)) end++
-  const from = Math.max(0, start - LINES_AROUND)
-  const cut = lines => lines.slice(from, lines.length - Math.max(0, end - LINES_AROUND))
-  return compareAll(cut(a), cut(b))
+  const cut = lines => lines.slice(start, lines.length - end)
+  const keep = (from, to) => a.slice(from, to).map(line => `  ${line}`)
+  return [...keep(0, start), ...compareAll(cut(a), cut(b)), ...keep(a.length - end)]
 }

@@ -61,7 +61,8 @@ function valueOfDraft(draft) {
   const type = typeOf(fields)
   const fault = isJsonType(type) && faultOf(fields.text)
   if (fault) throw new Refusal(0, `The value is not saved, because it is not valid JSON: ${fault}.`)
-  const text = isOneLine ? squeeze(fields.text) : fields.text.replaceAll('\n', lineEnd)
+  const isSqueezed = isOneLine && !faultOf(fields.text)
+  const text = isSqueezed ? squeeze(fields.text) : fields.text.replaceAll('\n', lineEnd)
   return {text, type, meta: metaOf(fields.meta), expires: expiryOfDraft(draft)}
 }
 
@@ -70,6 +71,7 @@ function valueOfDraft(draft) {
 async function save(draft) {
   const name = nameOf(draft)
   const value = valueOfDraft(draft)
+  if (!(await confirmJsonFault(draft))) return
   const isAway = error => error instanceof Outage || Promise.reject(error)
   const isCurrent = await Promise.race([compare(draft).catch(isAway), pause(3000).then(() => true)])
   if (!isCurrent) return part('theirs').firstChild.focus()
@@ -125,7 +127,7 @@ function hideOther(draft) {
 // What the page thinks of the text while it is typed.
 function showHint({text, type}) {
   const isJson = type.trim() ? isJsonType(type) : looksLikeJson(text)
-  const fault = isJson && faultOf(text)
+  const fault = isJson ? faultOf(text) : newJsonFault(edited)
   const turns = text.search(TURNING) >= 0 ? 'It has bidirectional control characters.' : ''
   part('hint').textContent = fault ? `Invalid JSON: ${fault}.` : turns
 }

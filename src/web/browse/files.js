@@ -29,7 +29,7 @@ async function send(name, body, headers) {
 
 // The folder on which files are dropped, or which the list shows.
 const folderAt = target =>
-  target.closest('[data-folder]')?.dataset.folder ?? place.prefix.replace(/[^/]*$/, '')
+  target.closest('[data-folder]')?.dataset.folder ?? enclosingFolder(place)
 
 function markDrop(target) {
   document.querySelector('.drop')?.classList.remove('drop')

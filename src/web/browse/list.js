@@ -16,16 +16,18 @@ async function readRows(query, count) {
   const rest = query.replace(/&next=[^&]*/, '')
   let next = ''
   let fault
+  const {delimiter} = place
   do {
     const position = next ? `${rest}&next=${next}` : query
-    const path = `keys?${position}&delimiter=/&limit=${count - found.length}`
+    const path = `keys?${position}&delimiter=${delimiter}&limit=${count - found.length}`
     const reply = await read(path).catch(error => {
       if (found.length === 0) throw error
       fault = error
     })
     if (fault) break
+    const folders = await withoutHiddenFolder(reply.prefixes.map(nameOfListed))
     found.push(
-      ...reply.prefixes.map(entry => ({name: nameOfListed(entry), seq: 0})),
+      ...folders.map(name => ({name, seq: 0})),
       ...reply.keys.filter(isOrdinary).map(entry => ({name: nameOfListed(entry), ...entry}))
     )
     next = reply.next ? encodeURIComponent(reply.next) : ''
@@ -41,7 +43,8 @@ function itemOf(row, prefix, isNews) {
     'a',
     {href: isFolder ? linkTo({prefix: name}) : linkToKey(name)},
     make('span', {className: 'name', title: text}, text),
-    make('span', {className: 'faint'}, ...(isFolder ? [counts.get(name) ?? ''] : figuresOfRow(row)))
+    make('span', {className: 'faint'}, ...(isFolder ? [counts.get(name) ?? ''] : figuresOfRow(row))),
+    ...previewOfRow(row)
   )
   if (isFolder) link.dataset.folder = name
   if (!isFolder && name === place.key) link.setAttribute('aria-current', 'true')
@@ -53,7 +56,7 @@ async function describe(folder, places, quotas = []) {
   const fitting = Object.keys(places).filter(prefix => folder.startsWith(nameOfText(prefix)))
   const at = places[fitting.sort().at(-1)]?.at
   try {
-    const {count} = await read(`keys?count&prefix=${folder}`)
+    const count = await countTogether(folder)
     return usageText(count, quotaOf(folder, quotas)) + (at ? ` at ${new URL(at).host}` : '')
   } catch (error) {
     if (error.status !== 409) throw error
@@ -68,7 +71,7 @@ async function describe(folder, places, quotas = []) {
 async function countKeys() {
   const {prefix} = place
   const places = may('stats', '') ? await askJson('places') : {}
-  const isTold = Object.keys(places).length > 0 && mayBelow('read', prefix)
+  const isTold = Object.keys(places).length > 0 && mayBelow('read', prefix) && !place.contains
   const whole = isTold ? await describe(prefix, places) : ''
   if (place.prefix === prefix) part('where').textContent = whole
   const quotas = await readQuotas()
@@ -83,10 +86,10 @@ async function countKeys() {
 }
 
 function showTrail(prefix) {
-  const steps = [make('a', {href: '#'}, 'All keys')]
-  for (const {0: folder, index} of prefix.matchAll(/[^/]*\//g)) {
-    const href = linkTo({prefix: prefix.slice(0, index) + folder})
-    steps.push(make('a', {href}, show(folder)))
+  const steps = [make('a', {href: linkTo({})}, 'All keys')]
+  for (const folder of foldersAlong(prefix, place.delimiter)) {
+    const text = show(folder.slice(folderOf(folder, place.delimiter).length))
+    steps.push(make('a', {href: linkTo({prefix: folder})}, text))
   }
   steps.at(-1).setAttribute('aria-current', 'page')
   part('trail').replaceChildren(...steps)
@@ -95,7 +98,7 @@ function showTrail(prefix) {
 // Draws the list anew if it has changed, and keeps the focus. Keys that have changed since the last
 // time are marked.
 function showItems(found, where, prefix) {
-  const text = JSON.stringify([found, place.key])
+  const text = JSON.stringify([found, place.key, place.values])
   const isSame = listed.where === where
   if (isSame && listed.found === text) return
   const isNews = ({name, seq}) => isSame && listed.seqs.get(name) !== seq
@@ -119,32 +122,38 @@ function limitsOf(prefix) {
 }
 
 // What depends only on the place.
-function showPlace({prefix}) {
+function showPlace({prefix, contains}) {
   showTrail(prefix)
   part('limits').replaceChildren(...limitsOf(prefix))
   for (const id of ['new', 'upload', 'past']) part(id).hidden = !mayBelow('write', prefix)
   part('new').href = linkTo({prefix, edit: true})
   part('past').href = linkTo({prefix, past: ''})
-  part('empty').hidden = !prefix.endsWith('/') || !may('write', prefix)
+  part('past').hidden ||= !!contains
+  const isFolder = prefix && prefix === enclosingFolder(place)
+  part('empty').hidden = !isFolder || !!contains || !may('write', prefix)
   part('empty').onclick = () => attempt(() => removeFolder(prefix))
 }
 
 async function renderList() {
   const asked = place
   const {prefix, page, key} = asked
-  const isInView = key && listed.seqs.has(key) && listed.where?.startsWith(`${prefix}&`)
-  if (listed.where !== `${prefix}&${page}` && !isInView) {
+  const scope = scopeOfList(asked)
+  const isInView = key && listed.seqs.has(key) && listed.where?.startsWith(scope)
+  if (listed.where !== scope + page && !isInView) {
     for (const id of ['list', 'pages', 'where', 'quota']) part(id).replaceChildren()
     listed = {where: null, found: '', seqs: new Map()}
     offerRows([])
     part('none').textContent = 'Loading...'
   }
   const isReadable = mayBelow('read', prefix)
+  if (isReadable && asked.contains) return renderSearch(asked)
+  leaveSearch()
   const list = isReadable ? await readPage(asked) : {page, found: []}
-  const {found, fault} = list
+  const {fault} = list
+  const found = await withPreviews(list.found)
   await released()
   if (place !== asked || list.page !== asked.page) return
-  showItems(found, `${prefix}&${asked.page}`, prefix)
+  showItems(found, scope + asked.page, prefix)
   showPageLinks(asked, list)
   revealKey(asked)
   const nothing = prefix ? 'No key has this prefix.' : 'There are no keys yet.'

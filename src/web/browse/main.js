@@ -34,8 +34,7 @@ async function render(event) {
   if (part('notice').className !== 'away') hush()
   document.body.className = place.key || place.edit || place.past !== null ? 'has-value' : ''
   document.title = `${show(place.key || place.prefix) || 'Keys'} - Aryavarth`
-  const field = part('prefix')
-  if (nameOfText(field.value) !== place.prefix) field.value = showInField(place.prefix)
+  showControls(place)
   showPlace(place)
   placeOverview(place)
   look()
@@ -108,15 +107,8 @@ async function followPermissions() {
 
 // ---- The start ----
 
-let typing = null // a timer
-
-part('prefix').oninput = () => {
-  clearTimeout(typing)
-  typing = setTimeout(() => replacePlace(linkTo({prefix: nameOfText(part('prefix').value)})), 250)
-}
-part('find').onsubmit = event => event.preventDefault()
 addEventListener('keydown', event => {
-  const isTyping = event.target.closest('input:not([type=checkbox]), textarea, dialog')
+  const isTyping = event.target.closest('input:not([type=checkbox]), textarea, select, dialog')
   if (event.key === 'Escape' && !isTyping && document.body.className) location.hash = linkToKey('')
   if (event.key !== '/' || isTyping) return
   event.preventDefault()

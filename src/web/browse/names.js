@@ -33,8 +33,8 @@ function nameOfListed(entry) {
 const byBytes = (a, b) =>
   String.fromCharCode(...bytesOf(a)) < String.fromCharCode(...bytesOf(b)) ? -1 : 1
 
-// The folder of a key ends with the last slash that has something after it.
-const folderOf = name => name.slice(0, name.lastIndexOf('/', name.length - 2) + 1)
+// The folder of a key ends with the last delimiter that has something after it.
+const folderOf = (name, delimiter = '/') => foldersAlong(name.slice(0, -1), delimiter).at(-1) ?? ''
 
 // UTF-8 as a text, or null.
 function decode(bytes, isWhole = true) {

@@ -5,8 +5,8 @@
 //   before:NAME   the page that ends before this row; the list replaces it by one of the above
 //   TOKEN         a continuation token of the server, as saved links have it
 /// <reference path="page.d.ts" />
-/* global PAGE_KEYS, byBytes, bytesOf, linkTo, linkToKey, listed, make, nameOfBytes, part, place,
-   readRows */
+/* global PAGE_KEYS, byBytes, bytesOf, foldersAlong, linkTo, linkToKey, listed, make, nameOfBytes,
+   part, place, readRows */
 /* exported readPage, showPageLinks, revealKey */
 
 /** @typedef {{page: string, found: Row[], next?: Row, fault?: Error}} ListPage */
@@ -31,7 +31,14 @@ const boundOfPage = (page, kind) =>
  * The row that stands for the key of a place: the key itself, or the subfolder that has it.
  * @param {Place} asked
  */
-const rowOfPlace = ({prefix, key}) => key.slice(0, key.indexOf('/', prefix.length) + 1 || undefined)
+const rowOfPlace = ({prefix, key, delimiter}) =>
+  foldersAlong(key, delimiter).find(folder => folder.length > prefix.length) ?? key
+
+/**
+ * Identifies the list of a place. With a page appended, this is the `where` of `listed`.
+ * @param {Place} asked
+ */
+const scopeOfList = ({prefix, delimiter, contains}) => `${prefix}&${delimiter}&${contains}&`
 
 /**
  * @param {string} prefix
@@ -77,8 +84,9 @@ async function choosePage(asked) {
   const {prefix, page, key} = asked
   const end = boundOfPage(page, 'before:')
   const row = rowOfPlace(asked)
-  const isShown = !page && key && listed.seqs.has(row) && listed.where?.startsWith(`${prefix}&`)
-  const start = isShown ? String(listed.where).slice(prefix.length + 1) : page
+  const scope = scopeOfList(asked)
+  const isShown = !page && key && listed.seqs.has(row) && listed.where?.startsWith(scope)
+  const start = isShown ? String(listed.where).slice(scope.length) : page
   const list = await (end === undefined
     ? readPageAt(prefix, start)
     : readPageBefore(prefix, end, PAGE_KEYS))
@@ -105,14 +113,15 @@ async function readPage(asked) {
  * @param {Place} asked
  * @param {ListPage} list
  */
-function showPageLinks({prefix, page}, {found, next}) {
+function showPageLinks({prefix, page, contains}, {found, next}) {
   const first = found[0]?.name ?? boundOfPage(page, 'from:') ?? ''
   const targets = {
-    ...(page && {'First page': '', 'Previous page': `before:${first}`}),
+    ...(page && {'First page': ''}),
+    ...(page && !contains && {'Previous page': `before:${first}`}),
     ...(next && {'Next page': `from:${next.name}`})
   }
   const links = Object.entries(targets).map(([text, page]) =>
-    make('a', {href: linkTo({prefix, page})}, text)
+    make('a', {href: linkTo({prefix, page, contains})}, text)
   )
   const old = part('pages').children
   // Links that stay keep the focus.

@@ -5,22 +5,32 @@
 // it is edited. So reload, Back and bookmarks keep the place. An edit without a key is a new key.
 // With `past`, the page shows earlier versions of the key, or the folder at the time in `past`.
 // With `overview`, a phone shows the overview in place of the list. No link inherits that.
+// With `contains`, the list is a search. All links inherit `delimiter` and `values`.
 let place = readPlace()
 
 function readPlace() {
   const members = location.hash.slice(1).split('&')
   const rows = members.map(member => member.match(/^([^=]*)=?(.*)$/s).slice(1))
-  const {page = '', past = null, edit, overview, ...names} = Object.fromEntries(rows)
+  const {page = '', past = null, edit, overview, values, ...names} = Object.fromEntries(rows)
   const key = nameOfBytes(bytesOf(names.key ?? ''))
-  const prefix = nameOfBytes(bytesOf(names.prefix ?? folderOf(key)))
+  const delimiter = nameOfBytes(bytesOf(names.delimiter ?? '')) === COLON ? COLON : '/'
+  const prefix = nameOfBytes(bytesOf(names.prefix ?? folderOf(key, delimiter)))
+  const isFolderHistory = past !== null && !(key && key.startsWith(prefix))
+  const contains = isFolderHistory ? '' : nameOfBytes(bytesOf(names.contains ?? ''))
+  const view = {contains, delimiter, values: values !== undefined}
   const flags = {edit: edit !== undefined, overview: overview !== undefined}
-  return {prefix, page, key: key.startsWith(prefix) ? key : '', past, ...flags}
+  return {prefix, page, key: key.startsWith(prefix) ? key : '', past, ...flags, ...view}
 }
 
 // The address of a place. What is left out has its usual value.
-function linkTo({prefix, page, key, edit, past = null}) {
+function linkTo({prefix, page, key, edit, past = null, ...view}) {
+  const {contains, delimiter = place.delimiter, values = place.values} = view
   const members = []
-  if (prefix !== undefined && (!key || prefix !== folderOf(key))) members.push('prefix=' + prefix)
+  if (prefix !== undefined && (!key || prefix !== folderOf(key, delimiter)))
+    members.push('prefix=' + prefix)
+  if (contains) members.push('contains=' + contains)
+  if (delimiter === COLON) members.push('delimiter=:')
+  if (values) members.push('values')
   if (page) members.push('page=' + page)
   if (key) members.push('key=' + key)
   if (edit) members.push('edit')

@@ -58,22 +58,30 @@ function storedSha256(headers) {
 }
 
 /**
- * Call this before the delete. Throws a Refusal with 412 if the key is not as ROW has it.
+ * The fields of a Set that stores an exact copy of the value; null if no list has that value.
+ * Throws a Refusal with 412 if the key is not as ROW has it.
  * @param {Row} row
- * @returns {Promise<Kept>}
  */
-async function keepForUndo(row) {
-  const {name, seq} = row
+async function readForCopy({name, seq}) {
   const path = `${pathOf(name)}?${consistency()}`
   const {headers} = await store.fetch(path, {method: 'HEAD'}).catch(unreachable)
   const [found] = (await read(`keys?prefix=${name}&limit=1&include=meta,value`)).keys
   if (!found || nameOfListed(found) !== name || found.seq !== seq) throw changedByOther()
   const {value, value_b64, type, encoding, meta, expires} = found
-  if ((value ?? value_b64) === undefined)
-    return {row, revision: (await read(`changes?after=now&prefix=${name}`)).seq}
+  if ((value ?? value_b64) === undefined) return null
   const sha256 = storedSha256(headers)
-  const attributes = {type, encoding, meta, sha256, expires: expires && Date.parse(expires)}
-  const set = {cmd: 'Set', key_b64: base64OfName(name), if_seq: 0, ...attributes, value, value_b64}
+  return {type, encoding, meta, sha256, expires: expires && Date.parse(expires), value, value_b64}
+}
+
+/**
+ * Call this before the delete. Throws a Refusal with 412 if the key is not as ROW has it.
+ * @param {Row} row
+ * @returns {Promise<Kept>}
+ */
+async function keepForUndo(row) {
+  const copy = await readForCopy(row)
+  if (!copy) return {row, revision: (await read(`changes?after=now&prefix=${row.name}`)).seq}
+  const set = {cmd: 'Set', key_b64: base64OfName(row.name), if_seq: 0, ...copy}
   return {row, line: new Blob([JSON.stringify(set)])}
 }
 

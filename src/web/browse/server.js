@@ -58,7 +58,8 @@ async function refusalOf(reply) {
     return new Refusal(reply.status, message, help.remedy)
   }
   const detail = problem.detail ? `: ${problem.detail}` : ''
-  return new Kind(reply.status, `${problem.title}${detail}.`, help.remedy)
+  const refusal = new Kind(reply.status, `${problem.title}${detail}.`, help.remedy)
+  return Object.assign(refusal, {type: problem.type})
 }
 
 // A machine that is cut off from its cluster shows what it has itself.

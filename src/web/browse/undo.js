@@ -12,7 +12,7 @@ async function countTogether(prefix) {
     const remedy = 'This works only for keys of one shard. Choose a subfolder, or a single key.'
     throw new Refusal(409, 'These keys span several shards.', remedy)
   })
-  return count
+  return count - (await hiddenKeysIn(prefix))
 }
 
 // Only the store that has the keys below PREFIX takes the lines that put them back.
@@ -141,7 +141,7 @@ async function contentOfFolder(asked) {
 // Each shard has its own history, and the page cannot ask them all. So there is no Undo.
 async function removeAcrossShards(prefix) {
   const query = `shards=all&prefix=${prefix}`
-  const {count} = await read(`keys?count&${query}`)
+  const count = (await read(`keys?count&${query}`)).count - (await hiddenKeysIn(prefix))
   const warning = 'They span several shards, so only the command aryavarth undo can restore them.'
   const question = `Delete ${countText(count, 'key')} in ${show(prefix)}? ${warning}`
   if (!(await confirmThat(question, 'Delete'))) return

@@ -139,7 +139,7 @@ function buttonsOf(value) {
     ...(canWrite && canEdit(value) ? [editLink(name, 'Edit')] : []),
     button('Download', () => download(name)),
     button('Copy as curl', () => copyAsCurl(name)),
-    ...(canWrite ? [versionsLink(name)] : []),
+    ...(canWrite ? [versionsLink(name), button('Rename', () => askNewName(value.entry))] : []),
     canWrite
       ? button('Delete', () => remove(value.entry), {className: 'danger'})
       : make('span', {className: 'faint'}, 'You may only read this key.')

@@ -32,14 +32,11 @@ function linesOf({entry, text}) {
 }
 
 function differencesOf(now, then) {
-  const lines = compareLines(linesOf(now), linesOf(then)).map(line =>
-    make({'-': 'del', '+': 'ins'}[line[0]] ?? 'span', {}, showCodes(line, TURNING) + '\n')
-  )
   const isCut = Math.max(now.entry.size, then.entry.size) > TEXT_BYTES && then.text !== null
   return [
     note('"Restore" removes the lines with -, and adds those with +.'),
     ...(isCut ? [note(`Only the first ${sizeText(TEXT_BYTES)} are compared.`)] : []),
-    make('pre', {tabIndex: 0, role: 'region', 'aria-label': 'Differences'}, ...lines)
+    diffElement(compareLines(linesOf(now), linesOf(then)))
   ]
 }
 

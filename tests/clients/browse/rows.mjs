@@ -9,66 +9,12 @@ import {execFile} from 'node:child_process'
 import {createHash, randomBytes} from 'node:crypto'
 import {writeFileSync} from 'node:fs'
 import {promisify} from 'node:util'
-import {brotliCompressSync} from 'node:zlib'
+import {button, finish, folder, link, program, seen, until} from './lib.mjs'
 import {
-  button, check, expectAccessible, finish, folder, freePort, link, openPage, program, seen, Server,
-  until
-} from './lib.mjs'
+  box, checkAt, contentsBelow, expectUsable, fill, get, JSON_TYPE, keysBelow, lists, main, namesOf,
+  numbered, put, putAllKinds, row, send, shows, start
+} from './rows-lib.mjs'
 
-const start = async (...options) => new Server(await freePort(), ...options).start()
-const main = await start()
-
-async function send(method, path, body, {url = main.url, ...headers} = {}) {
-  const reply = await fetch(`${url}/${path}`, {method, body, headers})
-  if (!reply.ok) assert.fail(await reply.text())
-  return reply
-}
-const put = (key, body = 'v', options = {}) => send('PUT', `keys/${key}`, body, options)
-const get = async (path, options) => (await send('GET', path, undefined, options)).text()
-const fill = (keys, options) => {
-  const lines = keys.map(key => JSON.stringify({cmd: 'Set', key, value: 'v'}))
-  return send('POST', 'changes', lines.join('\n'), options)
-}
-const numbered = (prefix, from, to) =>
-  Array.from({length: to - from}, (_, i) => prefix + String(from + i).padStart(6, '0'))
-const keysBelow = async (prefix, options) => {
-  const text = await get(`keys?prefix=${prefix}`, {...options, Accept: 'text/plain'})
-  return text.split('\n').filter(Boolean).map(key => key.slice(prefix.length)).join()
-}
-
-// All that the server keeps of the keys below PREFIX, but their revisions and times.
-async function contentsBelow(prefix, options) {
-  const lines = (await get(`changes?prefix=${prefix}`, options)).trim().split('\n').map(JSON.parse)
-  const found = {}
-  for (const line of lines.filter(({cmd}) => cmd === 'Set')) {
-    const {key, key_b64, type, encoding, meta, expires, sha256} = line
-    const name = Buffer.from(key ?? key_b64, key ? 'utf8' : 'base64')
-    const path = `keys-b64/${name.toString('base64url')}`
-    const bytes = await (await send('GET', path, undefined, options)).arrayBuffer()
-    const hash = createHash('sha256').update(Buffer.from(bytes)).digest('hex')
-    found[path] = {type, encoding, meta, expires, sha256, hash}
-  }
-  return found
-}
-
-// Runs WORK with /browse at PLACE. PREPARE fills the store first.
-const checkAt = (name, place, {prepare, server = main, ...options}, work) =>
-  check(`rows: ${name}`, async () => {
-    await prepare?.()
-    const page = await openPage(server.url, `/browse${place}`, options)
-    await work(page).finally(() => page.context().close())
-  })
-
-async function shows(read, wanted) {
-  let found
-  const isWanted = async () => (found = await read()) === wanted
-  await until(wanted, isWanted).catch(() => assert.equal(found, wanted))
-}
-
-const row = (page, name) => page.locator('#list li', {has: page.getByText(name, {exact: true})})
-const box = (page, name) => row(page, name).getByRole('checkbox')
-const namesOf = (page, rows) => page.locator(`#list ${rows} .name`).allTextContents()
-const lists = (page, names) => shows(async () => (await namesOf(page, 'li')).join(), String(names))
 const selects = (page, names) =>
   shows(async () => (await namesOf(page, 'li:has(:checked)')).join(), names)
 const reports = (page, ...texts) =>
@@ -125,7 +71,6 @@ await checkAt('age and TTL go on, whatever the clock says', '', timed, async pag
 
 // ---- JSON ----
 
-const JSON_TYPE = {'Content-Type': 'application/json'}
 const tokensOf = (page, kind) => page.locator(`#value .json-${kind}`).allTextContents()
 const valueText = page => page.locator('#value pre').textContent()
 
@@ -317,22 +262,6 @@ await checkAt('no delete and no undo loses a later write', '#prefix=race/', race
   assert.deepEqual(values, ['before the click', 'just before the delete', 'after the delete', 'v'])
 })
 
-async function putAllKinds(prefix, options) {
-  const digest = `sha-256=:${createHash('sha256').update('sure').digest('base64')}:`
-  const odd = Buffer.from(prefix + '..').toString('base64url')
-  await send('PUT', `keys-b64/${odd}`, 'dots', options)
-  for (const [name, body, headers] of [
-    ['%FF%00+', randomBytes(300)],
-    ['empty', ''],
-    ['lease?ttl=1h', '{"n":1.0}', {...JSON_TYPE, 'Aryavarth-Meta-By': 'me'}],
-    ['packed', brotliCompressSync('packed'), {'Content-Encoding': 'br'}],
-    ['sure', 'sure', {'Content-Digest': digest}],
-    ['size', randomBytes(1 << 20)],
-    ['size+1?ttl=1h', randomBytes((1 << 20) + 1)]
-  ])
-    await put(prefix + name, body, {...options, ...headers})
-}
-
 await checkAt('every kind of value comes back exactly', '#prefix=kinds/', {}, async page => {
   await putAllKinds('kinds/')
   const before = await contentsBelow('kinds/')
@@ -443,7 +372,8 @@ await fill(['shop/other', 'shop/own-1', 'shop/own-2'], root)
 await checkAt('a reader selects nothing', '#prefix=shop/', as('reader'), async page => {
   await row(page, 'other').getByRole('link').press('Control+a')
   await page.keyboard.press('Delete')
-  assert.equal(await page.getByRole('checkbox').or(page.getByRole('dialog')).count(), 0)
+  const boxes = page.getByRole('checkbox', {name: 'Select'})
+  assert.equal(await boxes.or(page.getByRole('dialog')).count(), 0)
 })
 
 await checkAt('a token selects what it may write', '#prefix=shop/', as('own'), async page => {
@@ -543,15 +473,6 @@ const expectOneLine = async (page, selector) => {
     elements.map(each => each.getBoundingClientRect()).map(({y, height}) => y + height / 2)
   )
   assert(middles.length > 1 && Math.max(...middles) - Math.min(...middles) < 5, selector)
-}
-
-async function expectUsable(page, name) {
-  await expectAccessible(page)
-  const overflows = ({scrollWidth, clientWidth}) => scrollWidth > clientWidth
-  for (const selector of ['html', '#keys'])
-    assert(!(await page.locator(selector).evaluate(overflows)))
-  if (process.env.ARYAVARTH_PICTURES)
-    await page.screenshot({path: `${process.env.ARYAVARTH_PICTURES}/${name}.png`})
 }
 
 for (const colorScheme of ['light', 'dark'])

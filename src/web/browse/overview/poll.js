@@ -128,11 +128,11 @@ function resumeOverview() {
 
 /**
  * A phone shows the overview in place of the list only if the address says so.
- * @param {{prefix: string, page: string, overview: boolean}} place
+ * @param {Place & {overview: boolean}} place
  */
-function placeOverview({prefix, page, overview}) {
+function placeOverview({prefix, page, contains, overview}) {
   document.body.toggleAttribute('data-overview', overview)
-  const list = linkTo({prefix: prefix || undefined, page})
+  const list = linkTo({prefix: prefix || undefined, page, contains})
   part('to-overview').setAttribute('href', list === '#' ? '#overview' : `${list}&overview`)
   resumeOverview()
 }
