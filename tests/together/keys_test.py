@@ -118,6 +118,7 @@ class Keys(Case):
         self.assertEqual(self.names("reverse"), names[::-1])
         self.assertEqual(self.names(f"start={self.prefix}b/2&end={self.prefix}d"), ["b/2", "c"])
         self.assertEqual(self.names(f"after={self.prefix}b/2"), ["c", "d"])
+        self.assertEqual(self.names(f"contains={self.prefix}B/"), ["b/1", "b/2"])
         self.assertEqual(self.list("delimiter=/").json()["prefixes"], [self.prefix + "b/"])
         self.assertEqual([entry["value"] for entry in self.list("include=value").json()["keys"]],
                          names)
