@@ -95,6 +95,8 @@ declare function refusalOf(reply: Response): Promise<Refusal>
 declare function unreachable(): never
 declare function refreshSoon(): Promise<void>
 declare function inform(name: string): Promise<Row | null>
+declare const drafts: Map<string, Draft>
+declare function isChanged(draft: Draft): boolean
 declare function waitingOf(name: string): object | undefined
 declare function isOrdinary(entry: object): boolean
 declare function showItems(found: Row[], where: string, prefix: string): void

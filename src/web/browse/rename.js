@@ -2,9 +2,9 @@
 // Renames a key in one transaction: it deletes the key if that is unchanged, and creates the new
 // key if that is absent. Unlike a save, a rename is never queued.
 /// <reference path="page.d.ts" />
-/* global Refusal, ask, base64OfName, button, inform, isLargeRow, isLockRow, isOutcomeUnknown,
-   linkTo, linkToKey, make, may, nameOfText, note, notify, part, place, readForCopy, replacePlace,
-   show, showInField, waitingOf */
+/* global Refusal, ask, base64OfName, button, drafts, inform, isChanged, isLargeRow, isLockRow,
+   isOutcomeUnknown, linkTo, linkToKey, make, may, nameOfText, note, notify, part, place,
+   readForCopy, replacePlace, show, showInField, waitingOf */
 /* exported askNewName */
 
 /**
@@ -103,6 +103,9 @@ function openRenameDialog(name) {
 function askNewName(row) {
   if (isLockRow(row))
     throw notRenamed(`${show(row.name)} is a lock.`, 'Its holder would lose it without notice.')
+  const draft = drafts.get(row.name)
+  if (draft && isChanged(draft))
+    throw notRenamed(`${show(row.name)} has an unsaved edit.`, 'Press Edit, and save or cancel.')
   if (isLargeRow(row)) throw tooLargeToRename('a rename, which takes up to 1 MiB')
   const {dialog, field, fault, cancel} = openRenameDialog(row.name)
   /** @param {boolean} isBusy a transaction that is under way cannot be cancelled */

@@ -120,7 +120,7 @@ await checkAt('a rename keeps bytes, attributes and expiry', '', {server: cache}
 
 const raced = {prepare: () => fill(['r/a', 'r/taken']), mayFail: /status of (404|412)|ERR_FAILED/}
 
-await checkAt('a rename loses no write and no lock', '', raced, async page => {
+await checkAt('a rename loses no write, lock or draft', '', raced, async page => {
   await put('r/job?lock', 'me')
   await beginRename(page, 'r/job.lock')
   await alerts(page, 'Not renamed: r/job.lock is a lock.')
@@ -131,6 +131,11 @@ await checkAt('a rename loses no write and no lock', '', raced, async page => {
   await expectRefusal(page, 'r/b', 'Not renamed: r/a has changed')
   assert.equal(await keysBelow('r/'), 'a,job.lock,taken')
   assert.equal(await get('keys/r/a'), 'later')
+  await answer(page, 'Cancel')
+  await goTo(page, 'key=r/taken&edit')
+  await page.getByLabel('Value', {exact: true}).fill('draft')
+  await beginRename(page, 'r/taken')
+  await alerts(page, 'Not renamed: r/taken has an unsaved edit.')
 })
 
 await checkAt('a rename without a response has an unknown outcome', '', raced, async page => {
