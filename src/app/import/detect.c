@@ -133,7 +133,8 @@ static enum ary_status detect_text(const struct ary_import_files *files,
 	const struct ary_bytes start = ary_bytes_skip_space(head);
 	if (!is_named_table && start.size > 0 && memchr("{[/", start.data[0], 3) != NULL)
 		return detect_json(file, head, has_names, err);
-	if (!is_named_table && has_suffix(file->path, json_suffixes))
+	if (!is_named_table && (has_suffix(file->path, json_suffixes) ||
+				(has_names && has_suffix(file->path, lines_suffixes))))
 		file->format = ary_json_format();
 	else if (!is_named_table && has_suffix(file->path, env_suffixes))
 		file->format = ary_env_format();

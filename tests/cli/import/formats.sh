@@ -61,6 +61,8 @@ refused 'type --format with env, csv' app.properties
 refused 'type --format with env, csv' --dry-run <(cat variables)
 echo '{"id":1}' >one.jsonl
 refused 'one record; add --key' one.jsonl
+cp notes notes.jsonl
+refused 'line 1: not JSON' --key id notes.jsonl
 refused 'cannot open missing.env' missing.env
 refused 'import it alone' variables site
 touch site/backup-1.jsonl
