@@ -100,7 +100,10 @@ async function expectRefusal(page, target, reason) {
 
 const cache = await start('--default-ttl', '1d')
 
-await checkAt('a rename keeps bytes, attributes and expiry', '', {server: cache}, async page => {
+// In each rename, a live update may be reading the old key, and get 404.
+const cached = {server: cache, mayFail: /status of 404/}
+
+await checkAt('a rename keeps bytes, attributes and expiry', '', cached, async page => {
   const at = {url: cache.url}
   await putAllKinds('old/', at)
   await put('old/forever?ttl=none', '\ufeffa\r\nb\n\u{1f600}', at)
@@ -146,7 +149,7 @@ await checkAt('a rename without a response has an unknown outcome', '', raced, a
 })
 
 const [small, far] = await Promise.all([start('--batch-bytes-max', '64KiB'), start()])
-const sharded = {server: small, mayFail: /status of (409|413)/}
+const sharded = {server: small, mayFail: /status of (404|409|413)/}
 
 await checkAt('a rename must fit into one transaction of one shard', '', sharded, async page => {
   const at = {url: small.url}
@@ -166,7 +169,11 @@ await checkAt('a rename must fit into one transaction of one shard', '', sharded
 const digest = createHash('sha256').update('own').digest('hex')
 writeFileSync(`${folder}/edits-tokens`, `own write ${digest} own/ keys=1\n`)
 const guarded = await start('--tokens', `${folder}/edits-tokens`)
-const own = {server: guarded, extraHTTPHeaders: {Authorization: 'Bearer own'}}
+const own = {
+  server: guarded,
+  extraHTTPHeaders: {Authorization: 'Bearer own'},
+  mayFail: /status of 404/
+}
 
 await checkAt('a token renames within its prefix, also at its quota', '', own, async page => {
   await put('own/a', 'v', {url: guarded.url, ...own.extraHTTPHeaders})

@@ -81,7 +81,10 @@ await checkAt('actions on a folder of `:` cover that folder', '#prefix=g/', colo
 
 // ---- Search ----
 
-const named = {prepare: () => fill(['s/DB_HOST', 's/port', 's/web/db_<b>&+%', 'db_outside'])}
+const named = {
+  prepare: () => fill(['s/DB_HOST', 's/port', 's/web/db_<b>&+%', 'db_outside']),
+  mayFail: /status of 404/ // the page may be reading the open key when the test deletes it
+}
 
 await checkAt('a search lists only matches, also live', '#prefix=s/&values', named, async page => {
   const folderActions = button(page, 'Delete all').or(link(page, 'Folder history'))
