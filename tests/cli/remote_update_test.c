@@ -80,7 +80,7 @@ TEST(an_older_server_lacks_the_newer_reads)
 	script_expect(&program, 3, "", "the server lacks --contains");
 	assert_string_equal(script.target, "/keys?limit=1000&prefix=&contains=a%26b&next=");
 	RUN(&script, &program, NULL, "list", script.url);
-	script_expect(&program, 3, "", "aryavarth: ");
+	script_expect(&program, 2, "", ": T\n");
 	assert_string_equal(script.target, "/keys?limit=1000&prefix=&next=");
 	script_end(&script);
 }
