@@ -48,9 +48,9 @@ upgrade_from_releases() (
 		c6c1f75*) ;;
 		3133ebc*)
 			ARYAVARTH=$new check "the routes of $commit are repaired" \
-				in_memory "$root/tests/placement/repair-released" "$old"
+				in_memory "$root/tests/sharding/repair-released" "$old"
 			check "shards of $commit are upgraded" \
-				in_memory "$root/tests/placement/clusters/upgrade.py" "$old" "$new"
+				in_memory "$root/tests/sharding/clusters/upgrade.py" "$old" "$new"
 			;;
 		*)
 			check "the backups of $commit go on" \

@@ -5,8 +5,8 @@
 # Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
-# shellcheck source=tests/lib/placement.sh
-. "$top/tests/lib/placement.sh"
+# shellcheck source=tests/lib/sharding.sh
+. "$top/tests/lib/sharding.sh"
 cd "$work" || exit 1
 
 stat_of() {

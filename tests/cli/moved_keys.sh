@@ -5,8 +5,8 @@
 # Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
-# shellcheck source=tests/lib/placement.sh
-. "$(dirname "$0")/../lib/placement.sh"
+# shellcheck source=tests/lib/sharding.sh
+. "$(dirname "$0")/../lib/sharding.sh"
 
 cd "$work" || exit 1
 start a

@@ -8,8 +8,8 @@
 . "$(dirname "$0")/../lib/shell.sh"
 # shellcheck source=tests/lib/both.sh
 . "$(dirname "$0")/../lib/both.sh"
-# shellcheck source=tests/lib/placement.sh
-. "$(dirname "$0")/../lib/placement.sh"
+# shellcheck source=tests/lib/sharding.sh
+. "$(dirname "$0")/../lib/sharding.sh"
 
 cd "$work" || exit 1
 

@@ -7,8 +7,8 @@
 . "$(dirname "$0")/../lib/mounts.sh"
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
-# shellcheck source=tests/lib/placement.sh
-. "$(dirname "$0")/../lib/placement.sh"
+# shellcheck source=tests/lib/sharding.sh
+. "$(dirname "$0")/../lib/sharding.sh"
 
 cd "$work" || exit 1
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 # shellcheck shell=bash
-# What the tests of the backups of several shards have in common. Source it after placement.sh.
+# What the tests of the backups of several shards have in common. Source it after sharding.sh.
 # shellcheck disable=SC2034,SC2154 # what is set here is used there, and the other way round
 
 cd "$work" || exit 1

@@ -4,8 +4,8 @@
 # Tier: asan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
-# shellcheck source=tests/lib/placement.sh
-. "$(dirname "$0")/../../lib/placement.sh"
+# shellcheck source=tests/lib/sharding.sh
+. "$(dirname "$0")/../../lib/sharding.sh"
 # shellcheck source=tests/lib/shard_backups.sh
 . "$(dirname "$0")/../../lib/shard_backups.sh"
 
