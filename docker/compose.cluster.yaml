@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
 # A cluster of three containers, reachable from this host only, at the ports 8081 to 8083:
 #   docker compose -f docker/compose.cluster.yaml up --build
-# For containers on several hosts, docs/CLUSTER.md says what each of them needs.
+# For containers on several hosts, docs/operate/CLUSTER.md says what each of them needs.
 x-store: &store
   # The service `key` builds the image. Builds of one tag by several services would collide.
   image: aryavarth
@@ -13,7 +13,7 @@ x-store: &store
     key:
       condition: service_completed_successfully
   # 256 MiB hold about 2.7 million keys of 30 bytes. Further keys get 507.
-  # Before you limit an existing store, see docs/OPERATIONS.md, "Memory".
+  # Before you limit an existing store, see docs/operate/OPERATIONS.md, "Memory".
   # mem_limit: 256m
   # memswap_limit: 256m
   read_only: true

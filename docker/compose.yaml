@@ -16,7 +16,7 @@ services:
     volumes:
       - data:/data
     # 256 MiB hold about 2.7 million keys of 30 bytes. Further keys get 507.
-    # Before you limit an existing store, see docs/OPERATIONS.md, "Memory".
+    # Before you limit an existing store, see docs/operate/OPERATIONS.md, "Memory".
     # mem_limit: 256m
     # memswap_limit: 256m
     read_only: true

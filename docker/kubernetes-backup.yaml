@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-# Backs up all shards every five minutes, to a volume of its own. See docs/KUBERNETES.md.
+# Backs up all shards every five minutes, to a volume of its own. See docs/operate/KUBERNETES.md.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-# A cluster of three pods. docs/KUBERNETES.md says how to make its image and its Secret, and how to
+# A cluster of three pods. docs/operate/KUBERNETES.md says how to make its image and its Secret, and how to
 # run it. Clients in the same namespace use http://aryavarth:8080.
 apiVersion: v1
 kind: Service
@@ -125,7 +125,7 @@ spec:
               cpu: 100m
               memory: 256Mi
             # 256 MiB hold about 2.7 million keys of 30 bytes. Further keys get 507.
-            # Before you limit an existing store, see docs/OPERATIONS.md, "Memory".
+            # Before you limit an existing store, see docs/operate/OPERATIONS.md, "Memory".
             # limits: {memory: 256Mi}
           securityContext:
             allowPrivilegeEscalation: false

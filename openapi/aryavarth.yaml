@@ -7862,7 +7862,7 @@ components:
             the revision `after` in this store. 0 if it is unknown.
     Change:
       type: object
-      description: A line of the change feed, in the format of a log record. docs/FORMAT.md explains every field.
+      description: A line of the change feed, in the format of a log record. docs/reference/FORMAT.md explains every field.
       required: [seq, time, cmd]
       properties:
         seq:

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The types of `aryavarth/client`. All times are seconds. The manual is docs/CLIENTS.md.
+// The types of `aryavarth/client`. All times are seconds. The manual is CLIENTS.md.
 
 /** Makes a client. It sends nothing before its first call, and needs no closing. */
 export function connect(options?: ConnectOptions): Client

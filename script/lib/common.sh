@@ -173,7 +173,7 @@ build_commit() {
 # Says which features the program in folder $1 lacks. The scripts do so last, where it is seen.
 tell_omissions() {
 	grep -qs '^#define ARY_HAS_CLUSTER' "$1/config.h" ||
-		say "built without clusters, which need libraft 0.22.1 (docs/INSTALL.md)"
+		say "built without clusters, which need libraft 0.22.1 (docs/operate/INSTALL.md)"
 	grep -qs '^#define HAVE_JOSE' "$1/config.h" ||
-		say "built without JWTs, which need libjose 11 or later (docs/INSTALL.md)"
+		say "built without JWTs, which need libjose 11 or later (docs/operate/INSTALL.md)"
 }

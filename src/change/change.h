@@ -15,7 +15,7 @@
  *   snapshot.
  *
  * The encoder writes the first form. A value may be split into Part lines, as in our own log
- * (docs/FORMAT.md, "Large values"). Their `upload` is any number that tells interleaved values
+ * (FORMAT.md, "Large values"). Their `upload` is any number that tells interleaved values
  * apart. Parts that no Set refers to change nothing.
  *
  * Threads: any. Limits: a line may be as long as memory allows; the caller sets the limit. */

@@ -41,7 +41,7 @@ static bool end(struct ary_buf *out, size_t start, bool is_whole)
 }
 
 /* The order of the fields matters. Backup scripts accept a backup only if its last line matches
- * `"Mark","store":N,"crc"` (docs/backup.sh). Any further field after `cmd` breaks that match.
+ * `"Mark","store":N,"crc"` (backup.sh). Any further field after `cmd` breaks that match.
  * So put a field there only if it means that the backup is incomplete, and all others before
  * `cmd`. */
 bool ary_feed_line_mark(const struct ary_feed_mark *mark, struct ary_buf *out)

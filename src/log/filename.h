@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The names of a store's files; no other code knows them. docs/FORMAT.md, "Files", describes each.
+/* The names of a store's files; no other code knows them. FORMAT.md, "Files", describes each.
  * - The folder `logs` has the segments `N.log` (decimal, no leading zero), `N.log.tmp` while a
  *   compaction writes one, and `SNAPSHOT`.
  * - Next to that folder are `LOCK`, `NODE`, `OPTIONS`, `TIMELINES` and `WATERMARK`, in a cluster

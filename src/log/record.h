@@ -6,7 +6,7 @@
  * rise through the log. Sealed segments never change. Each record has its own checksum, so recovery
  * can verify it alone (scan.h).
  *
- * This header defines a record, its encoder and its decoder. docs/FORMAT.md specifies the format;
+ * This header defines a record, its encoder and its decoder. FORMAT.md specifies the format;
  * this is its only implementation. Pure functions: no file, no clock, no lock.
  *
  * A record is one line: a JSON object and its newline. Its last 19 bytes, the trailer, are
@@ -143,7 +143,7 @@ struct ary_archive_ref {
 };
 
 /* The fields of a Seal that describe the archive, the files that keep the records dropped by
- * compaction (docs/FORMAT.md, "History"). */
+ * compaction (FORMAT.md, "History"). */
 struct ary_record_archive {
 	/* Only in the Seal of a merged segment: whether `since` and `since_ms` are present. `since`
 	 * is the history horizon: all later changes are known. `since_ms` is its time. */

@@ -5,7 +5,7 @@
  * A line is "intact" if its checksum is right and it can be decoded. Its field `durable`, if
  * present, says how many bytes of the file were fsynced before the line was written.
  *
- * The rule (docs/FORMAT.md, "Torn tail or damage"): let `bad` be the first line that is not intact,
+ * The rule (FORMAT.md, "Torn tail or damage"): let `bad` be the first line that is not intact,
  * or whose seq does not rise. If any intact line after it states a `durable` greater than the
  * offset of `bad`, bytes that were confirmed as durable are damaged: CORRUPT. Otherwise the file
  * has a torn tail, and nothing from `bad` on was ever acknowledged as durable.
@@ -14,7 +14,7 @@
  * seqs and the same `batch`, up to the one with seq B. If one of them is missing, the first line of
  * the batch is `bad`. In a merged segment `batch` means nothing, because compaction drops lines.
  *
- * Lines without data (Mark, Seal and first lines) may repeat the previous seq, see docs/FORMAT.md.
+ * Lines without data (Mark, Seal and first lines) may repeat the previous seq, see FORMAT.md.
  *
  * More than ARY_RECORD_LINE_BYTES_MAX bytes without a newline are never an intact line. From `bad`
  * on, the scan also finds an intact line whose preceding newline was destroyed, if it begins with

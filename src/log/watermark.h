@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The codec of the file WATERMARK, which says how far the log was known to be durable.
- * docs/FORMAT.md, "The file WATERMARK", defines the format. Pure functions.
+ * FORMAT.md, "The file WATERMARK", defines the format. Pure functions.
  *
  * Threads: any. Limits: the file is always ARY_WATERMARK_BYTES long, one sector. So one write
  * stores it, and it is never torn on disks that write whole sectors. */

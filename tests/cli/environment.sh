@@ -90,7 +90,7 @@ for service in ARYAVARTH ARYAVARTH_PEER; do
 		${service}_PORT_80_TCP=tcp://10.0.0.1:80 ${service}_PORT_80_TCP_PORT=80 \
 		${service}_NAME=/web/aryavarth ${service}_ENV_LANG=C
 done
-are_fine ARYAVARTH="$aryavarth" ARYAVARTH_KILLS=1 ARYAVARTH_PAGE=docs/HTTP.md
+are_fine ARYAVARTH="$aryavarth" ARYAVARTH_KILLS=1 ARYAVARTH_PAGE=docs/use/HTTP.md
 
 # Our own commands pass variables to their children.
 serve --dir data

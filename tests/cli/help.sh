@@ -66,7 +66,7 @@ if has_command groff; then
 	done
 fi
 
-# docs/OPTIONS.md has exactly the options of serve, each with its default and range.
+# OPTIONS.md has exactly the options of serve, each with its default and range.
 expect 0 help --markdown
 awk -F '|' '$5 ~ / serve[, ]/ {
 	range = ""
@@ -74,8 +74,8 @@ awk -F '|' '$5 ~ / serve[, ]/ {
 		range = substr($4, RSTART + 5, RLENGTH - 5)
 	print "|" $2 "|" $3 "| " range " "
 }' "$work/out" | sort >"$work/options"
-grep '^| `--' "$top/docs/OPTIONS.md" | cut -d '|' -f 1-4 | sort >"$work/documented"
+grep '^| `--' "$top/docs/reference/OPTIONS.md" | cut -d '|' -f 1-4 | sort >"$work/documented"
 check "serve has options" [ "$(wc -l <"$work/options")" -ge 50 ]
-check "docs/OPTIONS.md (>) has other options, defaults or ranges than serve (<)" \
+check "docs/reference/OPTIONS.md (>) has other options, defaults or ranges than serve (<)" \
 	diff "$work/options" "$work/documented"
 finish

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Promise: the types of the npm package accept what docs/JAVASCRIPT.md says about the module, and know
+// Promise: the types of the npm package accept what JAVASCRIPT.md says about the module, and know
 // the types of the user. tests/clients/run compiles this with the package; it is never run.
 import {open} from 'aryavarth'
 

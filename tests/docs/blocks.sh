@@ -90,8 +90,8 @@ serve_cluster() {
 # Runs the shell blocks of file $1, named $page.
 run_page() {
 	mkdir backup
-	localize "$top/docs/archive.sh" >archive.sh
-	cp "$top/docs/worker.sh" "$top/docs/redis-export.sh" "$top/docs/backup.sh" .
+	localize "$top/examples/backup/archive.sh" >archive.sh
+	cp "$top"/examples/{shell/worker.sh,redis/redis-export.sh,backup/backup.sh} .
 	localize "$1" >page.md
 	run_blocks page.md
 }
@@ -109,14 +109,14 @@ PATH=$work/bin:$PATH
 export CURL_HOME PATH
 
 all=0
-for file in "$top"/README.md "$top"/docs/*.md; do
+for file in "$top"/README.md "$top"/docs/{,*/}*.md; do
 	grep -q '^```sh$' "$file" || continue
 	page=${file#"$top/"}
 	# It starts its own servers, in tutorial.sh.
 	[ "$page" != docs/TUTORIAL.md ] || continue
 	[ "$page" = "${only_page:-$page}" ] || continue
 	[ "$page" = "${only_page:-README.md}" ] || is_due || continue
-	[ "$page" != docs/CLUSTER.md ] || can_share || continue
+	[ "$page" != docs/operate/CLUSTER.md ] || can_share || continue
 	mkdir "$work/page"
 	cd "$work/page" || exit 1
 	cp "$top/README.md" .

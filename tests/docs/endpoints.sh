@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: the table of endpoints in docs/HTTP.md has every method and path of the API description,
+# Promise: the table of endpoints in HTTP.md has every method and path of the API description,
 # and no other. The table leaves out HEAD and OPTIONS, which every path answers.
 # Tier: tsan
 # shellcheck source=tests/lib/shell.sh
@@ -38,12 +38,12 @@ differences() {
 }
 
 cd "$work" || exit 1
-page=$top/docs/HTTP.md
+page=$top/docs/use/HTTP.md
 described_in "$top/openapi/aryavarth.yaml" >described
 check "the description has operations" grep -qxF 'PUT /keys/{key}' described
 
 differences "$page" >found
-[ ! -s found ] || fail "the table of docs/HTTP.md differs from the description: $(cat found)"
+[ ! -s found ] || fail "the table of docs/use/HTTP.md differs from the description: $(cat found)"
 
 # The comparison finds a wrong path and a wrong method.
 sed 's|/whoami|/whoareyou|; s/^| GET, PUT |/| GET, PATCH |/' "$page" >wrong.md

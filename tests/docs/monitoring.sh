@@ -1,14 +1,15 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: the tables of docs/MONITORING.md have exactly the metrics and log events of the sources,
-# and the alerts of docs/monitoring-rules.yaml.
+# Promise: the tables of MONITORING.md have exactly the metrics and log events of the sources,
+# and the alerts of examples/monitoring/monitoring-rules.yaml.
 # Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 
 # Prints the names in the first column of the table under heading $1, without their labels.
 documented() {
-	sed -n "/^## $1\$/,/^## /p" "$top/docs/MONITORING.md" | grep '^| `' | cut -d '|' -f 2 |
+	sed -n "/^## $1\$/,/^## /p" "$top/docs/operate/MONITORING.md" |
+		grep '^| `' | cut -d '|' -f 2 |
 		tr -d ' `' | sed 's/{[^}]*}//g' | tr ',' '\n' | sort
 }
 
@@ -19,10 +20,10 @@ compare() {
 	documented "$1" >"$work/documented"
 	check "$1: too few were found" [ "$(wc -l <"$work/existing")" -ge "$2" ]
 	for name in $(comm -23 "$work/existing" "$work/documented"); do
-		fail "$1: docs/MONITORING.md lacks $name"
+		fail "$1: docs/operate/MONITORING.md lacks $name"
 	done
 	for name in $(comm -13 "$work/existing" "$work/documented"); do
-		fail "$1: docs/MONITORING.md has $name twice, or it does not exist"
+		fail "$1: docs/operate/MONITORING.md has $name twice, or it does not exist"
 	done
 }
 
@@ -42,7 +43,7 @@ sources_in src/app/serve >"$work/serve_sources"
 grep -oE '"(aryavarth|process)_[a-z0-9_]+"' "$work/sources" | literals >"$work/names"
 compare Metrics 30
 
-sed -n 's/^ *- alert: //p' "$top/docs/monitoring-rules.yaml" >"$work/names"
+sed -n 's/^ *- alert: //p' "$top/examples/monitoring/monitoring-rules.yaml" >"$work/names"
 compare Alerts 10
 
 # The event is the second argument of ary_diag and ary_diag_failure. Three callers pass on a name

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
 # Promise: the recipes for a rate limit, sessions, a job on one host and an optimistic transaction
-# do what docs/RECIPES.md says, also if the server is killed or loses its disk between their lines.
+# do what RECIPES.md says, also if the server is killed or loses its disk between their lines.
 # These and the recipe for a lock need no line of another recipe.
 # Tier: tsan
 # shellcheck source=tests/lib/shell.sh
@@ -32,7 +32,7 @@ lose_disk() {
 
 # block HEADING [N]: prints the first or Nth block of that recipe, for this server.
 block() {
-	recipe RECIPES.md "$1" sh "${2:-1}" | sed "s|127.0.0.1:8080|$address|"
+	recipe use/RECIPES.md "$1" sh "${2:-1}" | sed "s|127.0.0.1:8080|$address|"
 }
 
 # line HEADING N: runs line N of that recipe.

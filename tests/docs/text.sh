@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
 # Promise: the files and headings that the docs name are there, README.md leads to each page and has
-# the figures of docs/BENCHMARKS.md, INSTALL.md has the libraries of configure.ac, the manifests
+# the figures of BENCHMARKS.md, INSTALL.md has the libraries of configure.ac, the manifests
 # and the clients have its version, a search finds the field's words, prose has at most 100 columns,
 # "Details" come last, and no user's page names a test.
 # Tier: plain
@@ -11,7 +11,7 @@
 . "$(dirname "$0")/../lib/links.sh"
 
 cd "$work" || exit 1
-set -- "$top"/README.md "$top"/CONTRIBUTING.md "$top"/docs/*.md
+set -- "$top"/README.md "$top"/CONTRIBUTING.md "$top"/docs/{,*/}*.md
 
 # Files that they name, also without .c; not those that a test leaves, nor NAME for any name. Files
 # of src/ are named by their folder there.
@@ -19,7 +19,7 @@ grep -oh '`\(tests\|docs\|src\|script\|docker\)/[A-Za-z0-9_/.-]*`' "$@" | tr -d 
 	grep -v -e '\.log$' -e '^tests/exchanges$' -e NAME -e TARGET | sort -u >named
 grep -oh '`[a-z]*/[a-z0-9_/]*\.[ch]`' "$@" | tr -d '`' |
 	grep -v '^\(src\|tests\)/' | sed 's|^|src/|' | sort -u >sources
-check "docs/ARCHITECTURE.md names the files of src/" [ "$(wc -l <sources)" -ge 40 ]
+check "docs/internals/ARCHITECTURE.md names the files of src/" [ "$(wc -l <sources)" -ge 40 ]
 cat sources >>named
 while IFS= read -r name; do
 	[ -e "$top/$name.c" ] || check "the docs name $name, which is not there" [ -e "$top/$name" ]
@@ -29,16 +29,16 @@ printf '## Here\n[a](#here) [b](#gone) [c](gone.sh) [d](links.md) [e](http://a/b
 check "broken links are found" [ "$(broken_links links.md | count gone)" -eq 2 ]
 broken_links "$@" "$top"/CHANGELOG.md "$top"/examples/README.md | grep . &&
 	fail "links are broken"
-for page in "$top"/docs/*.md; do
+for page in "$top"/docs/{,*/}*.md; do
 	check "README.md does not lead to ${page##*/}" \
-		grep -q "^|.*](docs/${page##*/})" "$top/README.md"
+		grep -q "^|.*](${page#"$top/"})" "$top/README.md"
 done
 
 # Figures are those of the report, row by row.
 sed -n '/<!-- figures: begin -->/,/<!-- figures: end -->/p' "$top/README.md" | grep '^|' >figures
 while IFS= read -r line; do
 	check "README.md has a figure that the report has not: $line" \
-		grep -qxF -e "$line" "$top/docs/BENCHMARKS.md"
+		grep -qxF -e "$line" "$top/docs/reference/BENCHMARKS.md"
 done <figures
 check "README.md has figures" [ "$(wc -l <figures)" -ge 5 ]
 
@@ -46,7 +46,7 @@ sed -n 's/.*PKG_CHECK_MODULES(.*\[\([a-z]*\) >= \([0-9.]*\)\].*/| \1 | \2 |/p' \
 	"$top/configure.ac" >libraries
 check "configure.ac asks for libraries" [ "$(wc -l <libraries)" -ge 8 ]
 while IFS= read -r row; do
-	check "docs/INSTALL.md lacks $row" grep -qF -e "$row" "$top/docs/INSTALL.md"
+	check "docs/operate/INSTALL.md lacks $row" grep -qF -e "$row" "$top/docs/operate/INSTALL.md"
 done <libraries
 
 version=$("$aryavarth" --version | sed -n '1s/.* //p')
@@ -63,21 +63,21 @@ while read -r page word; do
 		check "$file lacks the word '$word'" grep -qi -e "$word" "$top/$file"
 	done
 done <<'END'
-CLUSTER Raft
-CLUSTER quorum
-CLUSTER failover
-CLUSTER read replica
+operate/CLUSTER Raft
+operate/CLUSTER quorum
+operate/CLUSTER failover
+operate/CLUSTER read replica
 GUARANTEES linearizable
 GUARANTEES fsync
-SHARDING sharding
-HTTP compare-and-swap
-HTTP transaction
-HTTP TTL
-HTTP watch
-HTTP point-in-time
-BACKUP backup
-JWT OpenID Connect
-LIMITS quota
+operate/SHARDING sharding
+use/HTTP compare-and-swap
+use/HTTP transaction
+use/HTTP TTL
+use/HTTP watch
+use/HTTP point-in-time
+operate/BACKUP backup
+use/JWT OpenID Connect
+reference/LIMITS quota
 END
 
 # layout_faults PAGE...: prints what is wrong. Code, tables and a single word cannot be wrapped.
@@ -97,7 +97,7 @@ check "faults of the layout are found" [ "$(layout_faults layout.md | wc -l)" -e
 layout_faults "$@" "$top"/CHANGELOG.md "$top"/examples/README.md | grep . &&
 	fail "the layout has faults"
 
-for page in "$top"/README.md "$top"/CHANGELOG.md "$top"/docs/*.md; do
+for page in "$top"/README.md "$top"/CHANGELOG.md "$top"/docs/{,*/}*.md; do
 	case ${page##*/} in
 	ARCHITECTURE.md | FORMAT.md | PERFORMANCE.md | STYLE.md | TESTING.md) ;;
 	*) grep -n 'tests/[a-z]' "$page" && fail "${page##*/} is for users, but names a test" ;;

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: docs/worker.sh runs a job of any size, bytes and key at most once, with several
+# Promise: examples/shell/worker.sh runs a job of any size, bytes and key at most once, with several
 # addresses, a token and TLS. It loses no job and blocks no later one, wherever it is killed.
 # Tier: plain
 # shellcheck source=tests/lib/shell.sh
@@ -8,7 +8,7 @@
 has_command openssl || exit 77
 
 cd "$work" || exit 1
-cp "$top/docs/worker.sh" .
+cp "$top/examples/shell/worker.sh" .
 mkdir bin
 # The worker's aryavarth. Before its Nth call, it runs the file before.N.
 cat >bin/aryavarth <<'END'

@@ -112,7 +112,7 @@ static bool is_cut_batch(struct ary_bytes bytes, size_t start, struct ary_buf *s
 	return true;
 }
 
-/* What the rules of docs/FORMAT.md say of BYTES, the plain way. */
+/* What the rules of FORMAT.md say of BYTES, the plain way. */
 static struct verdict judge(struct ary_bytes bytes, uint64_t seq_after)
 {
 	struct verdict verdict = {.end = bytes.size};

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Every read route and command, on the 20 keys of one prefix. docs/LIMITS.md says which of them may
+"""Every read route and command, on the 20 keys of one prefix. LIMITS.md says which of them may
 cost more in a larger store."""
 import base64
 import datetime

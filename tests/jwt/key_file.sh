@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: the server does not start with a wrong JWK set. The timer of docs/JWT.md installs only a
+# Promise: the server does not start with a wrong JWK set. The timer of JWT.md installs only a
 # whole set, wherever it is interrupted. The page's sign-in without a provider prints what it shows.
 # Tier: tsan
 # shellcheck source=tests/lib/shell.sh
@@ -13,11 +13,11 @@
 need_jwts
 cd "$work" || exit 1
 
-# The first block is not fenced as `sh`, because docs.sh also runs without libjose. The test's own
+# The first block is not fenced as `sh`, because blocks.sh also runs without libjose. The test's own
 # server, on a free port, takes the place of the page's.
 mkdir trial
 cd trial || exit 1
-page=docs/JWT.md
+page=docs/use/JWT.md
 # shellcheck disable=SC2016 # for the page
 sed -e 's/^```shell$/```sh/' -e 's/^aryavarth \(serve .*\) 2>server.log &$/\1/' -e '/^sleep 1$/d' \
 	-e 's/^url=.*/url=$server_url/' -e 's/^curl /curl -sS /' "$top/$page" >page.md
@@ -27,7 +27,7 @@ stop_server TERM
 cd "$work" || exit 1
 
 mkdir etc bin
-sed -n 's/^    \(issuer\|app\) /\1 /p' "$top/docs/JWT.md" | head -n 4 |
+sed -n 's/^    \(issuer\|app\) /\1 /p' "$top/docs/use/JWT.md" | head -n 4 |
 	sed 's|https://[^ ]*/openid-configuration$|app.jwks|' >etc/tokens
 grep -q '^issuer .* app.jwks$' etc/tokens || exit 1
 
@@ -51,7 +51,7 @@ rm etc/app.jwks
 # A store stands in for the provider.
 serve --dir provider
 python3 "$top/tests/lib/jwt_sign.py" jwks >whole
-timer=$(recipe JWT.md Keys cron | sed -n "s|^[*/0-9 ]* cd /etc/aryavarth|cd etc|p")
+timer=$(recipe use/JWT.md Keys cron | sed -n "s|^[*/0-9 ]* cd /etc/aryavarth|cd etc|p")
 
 # fetch [BODY]: runs the timer's command. The provider answers with BODY, or else with 404.
 fetch() {

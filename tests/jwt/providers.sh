@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: the lines of each provider in docs/PROVIDERS.md parse, and give a token with that
+# Promise: the lines of each provider in PROVIDERS.md parse, and give a token with that
 # provider's claims the prefixes of its groups. A file stands in for the JWK set's URL, so the
 # server contacts nobody.
 # Tier: tsan_soak
@@ -36,13 +36,13 @@ Supabase|"iss":"https://PROJECT.supabase.co/auth/v1","aud":"authenticated",
 END
 sed -z -i 's/\n\t//g' cases
 check "each provider has a case" \
-	[ "$(sed -n 's/^## //p' "$top/docs/PROVIDERS.md")" = "$(cut -d '|' -f 1 cases)" ]
+	[ "$(sed -n 's/^## //p' "$top/docs/use/PROVIDERS.md")" = "$(cut -d '|' -f 1 cases)" ]
 
 # One token file has them all. Each issuer gets the number of its case as its name.
 n=0
 while IFS='|' read -r provider _; do
 	n=$((n + 1))
-	recipe PROVIDERS.md "$provider" text >lines
+	recipe use/PROVIDERS.md "$provider" text >lines
 	read -r _ _ iss _ url _ <lines
 	case $url in
 	*/openid-configuration)
@@ -76,7 +76,7 @@ while IFS='|' read -r provider claims prefixes; do
 done <cases
 
 if has_command node; then
-	recipe PROVIDERS.md Cognito js 2 >trigger.mjs
+	recipe use/PROVIDERS.md Cognito js 2 >trigger.mjs
 	cat >>trigger.mjs <<'END'
 for (const groupsToOverride of [['POOL_ID_Google', 'a'], null]) {
   const request = {groupConfiguration: {groupsToOverride}}

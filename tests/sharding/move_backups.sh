@@ -10,7 +10,7 @@
 # shellcheck disable=SC2154 # the helpers set the URLs
 
 cd "$work" || exit 1
-cp "$top/docs/backup.sh" .
+cp "$top/examples/backup/backup.sh" .
 
 # The first page calls backup.sh. The second has the lines that users' crontabs have without it.
 pages='tests/data/backup-script.md tests/data/backup-lines.md'

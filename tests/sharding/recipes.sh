@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: the recipes of docs/SHARDING.md spread UUIDs and retire a shard, also if a process is
+# Promise: the recipes of SHARDING.md spread UUIDs and retire a shard, also if a process is
 # lost between their lines.
 # Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
@@ -29,7 +29,7 @@ for digit in 0 1 2 3 4 5 6 7 8 9 a b c d e f; do
 	ask 201 -X PUT -d 1 "$url_a/keys/user/${digit}1e7c3a0-5b1d-4c6e-9f2a-0d8b7e6c5a41"
 done
 
-recipe=$(sed -n 's/^    \(for digit in .*\)/\1/p' "$top/docs/SHARDING.md")
+recipe=$(sed -n 's/^    \(for digit in .*\)/\1/p' "$top/docs/operate/SHARDING.md")
 check "the page has the recipe" [ -n "$recipe" ]
 A=$url_a B=$url_b
 export A B

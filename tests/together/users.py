@@ -293,7 +293,7 @@ class Users:
         self.audit.owners[prefix] = target
 
     def steps_of_move(self, prefix: str, source: Node, target: Node, last: int) -> Iterator[int]:
-        """Those of docs/ARCHITECTURE.md, up to LAST. Yields the numbers of some."""
+        """Those of ARCHITECTURE.md, up to LAST. Yields the numbers of some."""
         def put(node: Node, **entry: object) -> Reply:
             return node.ask("PUT", "/places", json.dumps({prefix: entry}))
 

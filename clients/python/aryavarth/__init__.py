@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""The client of the Aryavarth key-value store. docs/CLIENTS.md is its manual.
+"""The client of the Aryavarth key-value store. CLIENTS.md is its manual.
 
     kv = aryavarth.Client()
     kv.set("session/42", {"user": "ann"}, ttl=900)

@@ -56,7 +56,7 @@ void ary_refusals_destroy(struct ary_refusals *refusals)
 }
 
 /* Expired JWTs are routine, and any scanner sends junk. But a JWT that names an issuer and lacks a
- * claim may be what the provider now makes. docs/monitoring-rules.yaml has the same lists. */
+ * claim may be what the provider now makes. monitoring-rules.yaml has the same lists. */
 static bool is_suspect(enum ary_jwt_reason reason, struct ary_bytes issuer)
 {
 	if (issuer.size > 0)

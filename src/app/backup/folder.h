@@ -10,7 +10,7 @@
  *                                   so NAME may have a torn tail. Any other torn tail is damage.
  *   .incoming                       the download in progress
  *   .lock                           held exclusively by backup, and shared by restore
- *   1.jsonl to 7.jsonl, DATE-TIME.jsonl  backups by docs/backup.sh or curl, which are only read
+ *   1.jsonl to 7.jsonl, DATE-TIME.jsonl  backups by backup.sh or curl, which are only read
  *   manifest.jsonl, shard-ID/       the backup of a store with shards (manifest.h)
  *   NAME.gz                         NAME, compressed by the user. It is only read. If NAME exists
  *                                   too, the one with more changes counts, and neither grows. It

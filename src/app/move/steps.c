@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The steps before and after the copy. docs/ARCHITECTURE.md, "Sharding", numbers them. */
+/* The steps before and after the copy. ARCHITECTURE.md, "Sharding", numbers them. */
 #include "api/reply/released.h"
 #include "app/move/move_private.h"
 #include "app/options/console.h"

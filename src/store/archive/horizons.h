@@ -5,7 +5,7 @@
  *
  * Each merge repeats all horizons in the field `except` of its Seal, so they outlive the option. An
  * earlier program ignores that field. For its sake, the Seal's `since` is the latest of all
- * horizons, and the general one is in `except`. docs/FORMAT.md has the syntax.
+ * horizons, and the general one is in `except`. FORMAT.md has the syntax.
  *
  * Limits: a horizon is forgotten once the general one has passed it. If the list overflows, the
  * general horizon rises to the oldest one. Pure functions. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Writes the file WATERMARK, which records how far the log is durable (docs/FORMAT.md). With it,
+/* Writes the file WATERMARK, which records how far the log is durable (FORMAT.md). With it,
  * recovery can detect damage that would otherwise look like a torn tail. The file never adds or
  * changes data, and may be missing.
  *

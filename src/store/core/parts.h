@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Tracks where the parts of large values are, and which of them are live. See docs/FORMAT.md,
+/* Tracks where the parts of large values are, and which of them are live. See FORMAT.md,
  * "Large values". An upload is the set of parts of one large value, also after the value is
  * complete.
  *

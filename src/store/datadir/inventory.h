@@ -11,7 +11,7 @@
  * - All segments below one that begins with a Base record are obsolete, and so are all temporary
  *   files.
  * - The segments in use must cover all numbers without a gap.
- * See docs/FORMAT.md, "Compaction".
+ * See FORMAT.md, "Compaction".
  *
  * Threads: the one that opens the store. */
 #ifndef ARY_STORE_DATADIR_INVENTORY_H

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The log reader passes every record of a store's segments to its caller, in log order, and
- * verifies them as docs/FORMAT.md says:
+ * verifies them as FORMAT.md says:
  *
  * - each record has the right checksum, and a higher seq than the record before it (log/scan.h);
  * - each segment begins with the right record, is sealed unless it is the last, and has as many

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The persistent identity and Raft state of a node, in two small files. NODE has the id of the
  * store, and in a cluster also that of the node. TERM has Raft's currentTerm and votedFor, and
- * exists only in a cluster. Each file is replaced atomically and durably. See docs/FORMAT.md.
+ * exists only in a cluster. Each file is replaced atomically and durably. See FORMAT.md.
  *
  * Threads: one at a time for each file. */
 #ifndef ARY_STORE_DATADIR_NODE_FILE_H

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The validator checks the invariants between records: which record may follow which, how a segment
- * begins and ends, and that each large value has all its parts. See docs/FORMAT.md, "Commands",
+ * begins and ends, and that each large value has all its parts. See FORMAT.md, "Commands",
  * "Torn tail or damage" and "Large values". The log reader (log_reader.h) calls it.
  *
  * Threads: the functions use only the caller's memory. */

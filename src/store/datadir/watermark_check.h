@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Reads the file WATERMARK, which says how far the log is known to be synced, and checks the
- * segments against it (docs/FORMAT.md). So recovery can refuse damage that would otherwise look
+ * segments against it (FORMAT.md). So recovery can refuse damage that would otherwise look
  * like a torn tail. */
 #ifndef ARY_STORE_DATADIR_WATERMARK_CHECK_H
 #define ARY_STORE_DATADIR_WATERMARK_CHECK_H

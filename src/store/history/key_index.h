@@ -2,7 +2,7 @@
 /* The key index: an on-disk hash index from a key to its lines, so that a history query need not
  * scan all files. Each segment and each archive file is divided into blocks of a fixed size, and
  * each block gets one table. The tables of one file are its key index, which is a file in the
- * folder `history`. docs/FORMAT.md has the format.
+ * folder `history`. FORMAT.md has the format.
  *
  * Key indexes are caches. What is read from them is verified, and an index that does not match its
  * file is ignored. If a block has no table, the reader scans the block. The compaction thread

@@ -2,7 +2,7 @@
 /* The state machine of a prefix migration, and the ownership check of every write. A prefix has at
  * most one owner: the source shard gives it away before the target shard takes it over. The
  * takeover must name the same migration (`move`) and the same last copied seq (`copied`) as the
- * source did when it gave the prefix away. docs/ARCHITECTURE.md, "Sharding", lists the steps. */
+ * source did when it gave the prefix away. ARCHITECTURE.md, "Sharding", lists the steps. */
 #include <inttypes.h>
 
 #include "base/alloc.h"

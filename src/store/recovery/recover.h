@@ -2,7 +2,7 @@
 /* store/recovery is crash recovery by log replay. It finds the segments in use, loads their records
  * into the index, truncates a torn write at the end of the log, and refuses damaged data. SNAPSHOT,
  * a hint file as in Bitcask, lets it skip sealed segments (snapshot.h), which the scrub verifies
- * later (scrub.h). See docs/FORMAT.md, "Torn tail or damage".
+ * later (scrub.h). See FORMAT.md, "Torn tail or damage".
  *
  * Invariants:
  * - Recovery changes no segment before it has verified all records that SNAPSHOT does not list.

@@ -135,6 +135,6 @@ publish_report() {
 	done
 	shown=(aryavarth)
 	print_page | cat -s | sed 1d >"$page"
-	cp "$page" "$root/docs/BENCHMARKS.md"
+	cp "$page" "$root/docs/reference/BENCHMARKS.md"
 	print_headlines | put_between figures "$root/README.md"
 }

@@ -99,7 +99,7 @@ refuses 'nothing was restored' f
 restores one "$name"
 cp intact "$name.gz"
 touch -d '2 days ago' "$name"
-sed -n 's|^    find /backup \(.*gzip\)|find f \1|p' "$top/docs/BACKUP.md" >recipe
+sed -n 's|^    find /backup \(.*gzip\)|find f \1|p' "$top/docs/operate/BACKUP.md" >recipe
 sh recipe </dev/null 2>said || :
 has said 'already exists'
 restores two f

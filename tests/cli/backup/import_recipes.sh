@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: if the export in a recipe of docs/IMPORT.md fails, the recipe fails and imports nothing.
+# Promise: if the export in a recipe of IMPORT.md fails, the recipe fails and imports nothing.
 # Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
@@ -10,12 +10,12 @@
 cd "$work" || exit 1
 mkdir bin
 ln -s "$aryavarth" bin/aryavarth
-cp "$top/docs/redis-export.sh" .
+cp "$top/examples/redis/redis-export.sh" .
 serve --dir store
 
 # imports HEADING: runs that recipe without the look at its result.
 imports() {
-	recipe IMPORT.md "$1" sh | grep -v '^aryavarth get' >recipe.sh
+	recipe use/IMPORT.md "$1" sh | grep -v '^aryavarth get' >recipe.sh
 	grep -q 'aryavarth import' recipe.sh || fail "there is no recipe for $1"
 	PATH=$work/bin:$PATH ARYAVARTH_SERVER=$server_url sh recipe.sh >said 2>&1
 }

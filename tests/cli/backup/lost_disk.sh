@@ -9,7 +9,7 @@
 
 cd "$work" || exit 1
 PATH=$(dirname "$aryavarth"):$PATH
-cp "$top/docs/backup.sh" .
+cp "$top/examples/backup/backup.sh" .
 
 # A server that begins anew has the same address.
 address=$host:7080
@@ -147,7 +147,7 @@ for each in $script_page $lines_page; do
 done
 
 # The manual's own lines. The server is killed between them, with and without its disk.
-page=docs/BACKUP.md
+page=docs/operate/BACKUP.md
 rm -r source backup
 serve_at_address
 for _ in 1 2; do
@@ -424,7 +424,7 @@ serve_at_address
 start copy --listen "${copy_url#http://}" --threads 1 --dir copy
 
 recipe() {
-	block docs/RECIPES.md 'A mirror' sh "$1"
+	block docs/use/RECIPES.md 'A mirror' sh "$1"
 }
 command=$(recipe 2 | sed -n 's/ &$//p')
 check "the recipe has a command" [ -n "$command" ]

@@ -38,7 +38,7 @@ roll_back() {
 # archive: runs archive.sh, with a folder as its bucket.
 archive() {
 	sed "s|^server=.*|server=$server_url|; s|^bucket=.*|bucket=file://\$PWD/bucket|" \
-		"$top/docs/archive.sh" | S3_USER=a:b sh 2>err
+		"$top/examples/backup/archive.sh" | S3_USER=a:b sh 2>err
 }
 
 serve --dir data
@@ -56,8 +56,8 @@ cp -R data snapshot
 put lost 3
 saves 1
 mkdir script
-check "backup.sh begins" sh "$top/docs/backup.sh" begin script "$server_url"
-check "backup.sh adds" sh "$top/docs/backup.sh" add script "$server_url"
+check "backup.sh begins" sh "$top/examples/backup/backup.sh" begin script "$server_url"
+check "backup.sh adds" sh "$top/examples/backup/backup.sh" add script "$server_url"
 mkdir bucket
 sed -n '$s/.*"store":\([0-9]*\).*/\1/p' script/*.jsonl >store
 echo 0 >seq
@@ -70,7 +70,7 @@ expect 3 backup --server "$server_url" backups
 put new 6
 saves 2
 complained 'rolled back.* backups/backup-000001-'
-sh "$top/docs/backup.sh" add script "$server_url" 2>err && fail "backup.sh has appended"
+sh "$top/examples/backup/backup.sh" add script "$server_url" 2>err && fail "backup.sh has appended"
 complained 'status 409'
 archive && fail "archive.sh has appended"
 complained 409

@@ -476,7 +476,7 @@ await check('if a token is withdrawn, it asks once, and keeps the writes', async
 
 // The blocks of the recipe with a page, as people paste them, for the server at PORT.
 function recipe(port) {
-  const recipes = readFileSync(new URL('../../../docs/JAVASCRIPT.md', import.meta.url), 'utf8')
+  const recipes = readFileSync(new URL('../../../docs/use/JAVASCRIPT.md', import.meta.url), 'utf8')
   const blocks = [...recipes.matchAll(/^```(?:html|js)\n(.*?)^```$/gms)].map(([, text]) => text)
   return blocks.map(text => text.replaceAll(':8080', `:${port}`))
 }

@@ -140,8 +140,8 @@ const hasExpired = token =>
 
 // ---- What is promised ----
 
-await check('docs/JWT.md quotes the notes app', () => {
-  const [, quote] = /## A notes app.*?```js\n(.*?)```/s.exec(read('docs/JWT.md'))
+await check('docs/use/JWT.md quotes the notes app', () => {
+  const [, quote] = /## A notes app.*?```js\n(.*?)```/s.exec(read('docs/use/JWT.md'))
   const codeOf = text => text.split('\n').map(line => line.replace(/(^| )\/\/ .*/, '').trim())
   const quoted = codeOf(quote).filter(Boolean)
   assert.deepEqual(quoted.filter(line => !codeOf(script).includes(line)), [])

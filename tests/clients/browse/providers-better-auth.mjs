@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // npm's better-auth with its JWT plugin, and a page with the lines and the function `token` of
-// docs/PROVIDERS.md. providers.mjs says what `start` returns.
+// PROVIDERS.md. providers.mjs says what `start` returns.
 import {randomUUID} from 'node:crypto'
 import {importPackage, listen, recipesOf, send} from './providers-lib.mjs'
 

@@ -12,9 +12,9 @@ globalThis.crypto ??= webcrypto // Node 18 lacks the global
 export const importPackage = name => import(createRequire(`${process.env.NPM_DIR}/`).resolve(name))
 export const read = path => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8')
 
-// The code blocks in LANGUAGE of a provider's section in docs/PROVIDERS.md.
+// The code blocks in LANGUAGE of a provider's section in PROVIDERS.md.
 export function recipesOf(provider, language) {
-  const sections = read('docs/PROVIDERS.md').split('\n## ')
+  const sections = read('docs/use/PROVIDERS.md').split('\n## ')
   const section = sections.find(text => text.startsWith(`${provider}\n`))
   const blocks = [...section.matchAll(/^```(\w+)\n(.*?)^```/gms)]
   return blocks.filter(block => block[1] === language).map(block => block[2])

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// npm's oidc-provider with the settings of docs/PROVIDERS.md, and examples/notes as its client.
+// npm's oidc-provider with the settings of PROVIDERS.md, and examples/notes as its client.
 // Whoever types a name is that user. providers.mjs says what `start` returns.
 import {generateKeyPair, randomUUID} from 'node:crypto'
 import {readFileSync} from 'node:fs'

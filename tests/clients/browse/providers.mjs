@@ -115,7 +115,7 @@ async function tryProvider({start}, alg) {
 
 await check('the function `token` of each provider is valid JavaScript', () => {
   const AsyncFunction = (async () => {}).constructor
-  for (const [, provider] of read('docs/PROVIDERS.md').matchAll(/^## (.*)/gm))
+  for (const [, provider] of read('docs/use/PROVIDERS.md').matchAll(/^## (.*)/gm))
     assert(new AsyncFunction(recipesOf(provider, 'js')[0] ?? assert.fail(provider)))
 })
 

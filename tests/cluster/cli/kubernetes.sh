@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: the commands of docs/KUBERNETES.md start a cluster, back it up, add a node to it, and
+# Promise: the commands of KUBERNETES.md start a cluster, back it up, add a node to it, and
 # bring back a pod that has lost its volume. With ARYAVARTH_CASES=all, they also add a shard, and
 # restore with and without shards. Processes stand in for the pods, with the arguments and variables
 # of the manifests; each has a loopback address in place of its name.
@@ -160,7 +160,7 @@ kubectl() {
 
 # follow HEADING [N]: runs the first or Nth block of that section.
 follow() {
-	run_recipe KUBERNETES.md "$1" console "${2:-1}"
+	run_recipe operate/KUBERNETES.md "$1" console "${2:-1}"
 }
 
 # A run of the CronJob. The next run is the retry.

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: the lines of docs/CLUSTER.md that turn a cluster into a single server keep every
+# Promise: the lines of CLUSTER.md that turn a cluster into a single server keep every
 # acknowledged write, or fail. That holds at a node that lags, if a process or a disk is lost
 # between the lines, and for a shard. Without a quorum, they keep all that the survivor has.
 # Tier: plain
@@ -33,7 +33,7 @@ PATH=$work/bin:$PATH
 block=0
 for script in convert serve back_up_shards restore_shard salvage; do
 	block=$((block + 1))
-	recipe CLUSTER.md 'Turn a cluster into a single server' shell $block |
+	recipe operate/CLUSTER.md 'Turn a cluster into a single server' shell $block |
 		sed -e "s/a\.example:8080/$host:7173/" -e "s/s\.example:8080/$single/" \
 			-e "s/0\.0\.0\.0:8080/$single/" \
 			-e 's/^aryavarth serve/exec &/' >"$script.sh"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Damages a store's files once, and predicts the result of the next open by docs/FORMAT.md ("Torn
+/* Damages a store's files once, and predicts the result of the next open by FORMAT.md ("Torn
  * tail or damage", "The file WATERMARK"). The prediction compares the files before and after the
  * damage, which the store cannot do. The simulated disks are `always_durable`.
  *

@@ -25,7 +25,7 @@ NOBODY = [None, None]
 
 
 def manual_lines(heading: str) -> str:
-    page = (TOP / "docs/CLIENTS.md").read_text()
+    page = (TOP / "docs/use/CLIENTS.md").read_text()
     lines = re.search(rf"\n### {heading}\n.*?```\w+\n(.*?)```", page, re.DOTALL)[1]
     assert lines.count("\n") <= 5, f"{heading} needs more than 5 lines"
     return lines

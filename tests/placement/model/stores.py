@@ -11,7 +11,7 @@ import sys
 import threading
 import time
 
-# What the command sends in the steps that docs/ARCHITECTURE.md lists under "Sharding".
+# What the command sends in the steps that ARCHITECTURE.md lists under "Sharding".
 STEPS = {
     1: rb'"state":"here","to"',
     2: rb'"state":"copying"[^}]*"move":\d+}',

@@ -38,7 +38,7 @@ class Request:
         self.data = head + b"\r\n\r\n" + body
 
     def step(self):
-        """The step of a move as docs/ARCHITECTURE.md numbers them, "repair", or None."""
+        """The step of a move as ARCHITECTURE.md numbers them, "repair", or None."""
         if self.method == "POST" and re.match(r"/changes\?.*move=", self.target):
             return 3 if "durability=" in self.target else 8
         if (self.method, self.target) != ("PUT", "/places"):

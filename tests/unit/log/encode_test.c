@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: the writer's bytes are those of docs/FORMAT.md, whatever a key or a value holds comes
+/* Promise: the writer's bytes are those of FORMAT.md, whatever a key or a value holds comes
  * back as it was, and a write that cannot be made leaves no trace. The checksums in the table were
  * computed by another program. */
 /* Tier: asan */

@@ -25,7 +25,7 @@ static void assert_same(const struct ary_watermark *a, const struct ary_watermar
 	assert_int_equal(a->durable_bytes, b->durable_bytes);
 }
 
-/* docs/FORMAT.md shows this file. */
+/* FORMAT.md shows this file. */
 TEST(file_is_as_described)
 {
 	static const char line[] = "{\"seq\":17,\"time\":1763796000123,\"cmd\":\"Watermark\","

@@ -2,7 +2,7 @@
 /* Promise: whatever one damage does to the files of a store, no value is read that was never
  * written, and no confirmed write is lost silently. The store is refused without a change, or
  * everything is there. There is one exception, which is counted: without a current WATERMARK, some
- * lines at the end of the log cannot be told from a torn tail (docs/FORMAT.md).
+ * lines at the end of the log cannot be told from a torn tail (FORMAT.md).
  *
  * ARYAVARTH_DAMAGES sets how many damages are done; a failure prints its seed and number, and
  * ARYAVARTH_SEED repeats it. */
