@@ -1,12 +1,10 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a client that reads GET /changes, stops at any line and goes on from it later, has the
- * state of the store at each Mark, however often the server is killed in the meantime.
- *
- * Readers come and go all the time. One writer notes what it changed; others keep the server busy,
- * so that each kill comes in the middle of writes. Segments rotate, compactions run nearly always,
- * and tombstones are purged after a second.
- * ARYAVARTH_RESUMPTIONS sets how often readers go on (400), ARYAVARTH_KILLS the number of kills
- * (8), and ARYAVARTH_SEED the random choices. */
+/* Promise: a client that reads GET /changes, stops at any line and resumes there, has the state of
+ * the store at each Mark, however often the server is killed. Readers connect and disconnect all
+ * the time. One writer records its changes; others keep the server busy, so that each kill
+ * interrupts writes. Segments rotate, compactions run nearly always, and tombstones are purged
+ * after a second. ARYAVARTH_RESUMPTIONS sets how often readers resume (400), ARYAVARTH_KILLS the
+ * number of kills (8), and ARYAVARTH_SEED the random choices. */
 /* Tier: tsan */
 #include <stdatomic.h>
 #include <stdio.h>
@@ -266,7 +264,7 @@ static void write_until(struct server *server, struct sim_random *random, unsign
 	client_destroy(client);
 }
 
-TEST(readers_survive_kills)
+TEST(resumed_feeds_match_the_store_at_each_mark_across_kills)
 {
 	static const char *const options[] = {"--rotate-bytes",
 					      "20000",

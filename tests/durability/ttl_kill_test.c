@@ -3,9 +3,9 @@
  * announced, none is gone before it, and an expired one does not come back. Segments rotate, and a
  * compaction runs nearly always.
  *
- * Clients put values that expire soon, late, or never, replace and delete them, and hold each
- * answer against what they were told, by the time at which they asked and were answered: so it does
- * not matter how fast anything is. A request without an answer may have happened or not.
+ * Clients put values that expire soon, late, or never, replace and delete them, and check each
+ * response against the announced expiry. They use the times of request and response, so the speed
+ * of the host does not matter. A request without an answer may have happened or not.
  * ARYAVARTH_KILLS sets the number of kills (6), and ARYAVARTH_SEED the random choices. */
 /* Tier: tsan */
 #include <pthread.h>
@@ -308,7 +308,7 @@ static void check_to_the_end(struct server *server, struct worker *workers)
 	look_at_all(server, workers);
 }
 
-TEST(kill_9_neither_prolongs_nor_shortens_a_value)
+TEST(kill_9_neither_extends_nor_shortens_a_ttl)
 {
 	static const char *const options[] = {"--rotate-bytes", "20000", "--compact-stale-bytes",
 					      "40000", NULL};

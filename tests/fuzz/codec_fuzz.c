@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: for any bytes, every version of base64, UTF-8 validation, JSON escaping and CRC-32C
- * gives the results of the standards, and stays inside its buffers.
+/* Promise: for any bytes, every implementation of base64, UTF-8 validation, JSON escaping and
+ * CRC-32C gives the results of the standards, and stays inside its buffers.
  *
  * The first byte is the alignment; the rest is the input. */
 /* Tier: asan */

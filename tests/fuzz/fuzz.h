@@ -21,7 +21,7 @@ extern const char fuzz_name[];
 /* How many mutated inputs `make check` tries: a second or two. */
 extern const unsigned long fuzz_runs;
 
-/* Tries the SIZE bytes at DATA. Answers 0, or -1 where they are none to remember. */
+/* Tries the SIZE bytes at DATA. Returns 0, or -1 to keep them out of the corpus. */
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 /* Takes up to SIZE bytes from the front of *INPUT. */

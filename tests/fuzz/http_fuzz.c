@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: whatever bytes come in on a connection, in whatever fragments, what goes out is whole
- * responses of documented statuses; every write that was taken is answered; the next connection is
- * served; and nothing is held when all have gone.
+/* Promise: for any bytes on a connection, in any fragments, the server sends only complete
+ * responses with documented statuses. Every accepted write is answered, the next connection is
+ * served, and nothing leaks after the last one closes.
  *
  * The first byte is a set of enum option and the number of fragments; then one byte for the size of
  * each fragment; then what is sent. Its end is the end of the client's side. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: what a fuzzer has found once, and whatever lies near it, keeps every promise of the
- * target. Drives a target without libFuzzer, so that any compiler's `make check` fuzzes a little:
+/* Promise: a fuzz target passes on every input that a fuzzer has found, and on mutations of these
+ * inputs. Drives a target without libFuzzer, so that any compiler's `make check` fuzzes a little:
  *
  *   X_fuzz [FILE|FOLDER...]   replays those, or else the target's corpus and regressions; then
  *                             tries mutations of them

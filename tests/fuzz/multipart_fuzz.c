@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: whatever a form holds, its file is the same wherever the form is cut, is contiguous in
- * the form, and has no boundary in it.
+/* Promise: the file extracted from any multipart form is the same at any chunk size, is contiguous
+ * in the form, and contains no boundary.
  *
  * The first byte sets the size of the chunks; the rest is the form, whose boundary is `b`. */
 /* Tier: asan */

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: any bytes can be read as a line without harm; the three ways to read one (by hand,
- * without its value, through the JSON library) agree; and what was read is written again as the
- * same.
+/* Promise: decoding any bytes as a record is safe. The three decoders (fast path, head only, JSON
+ * library) agree, and a decoded record round-trips.
  *
  * The first byte says what the rest is: 0 a line as it is, 1 a line that still lacks its trailer,
  * 2 the parts of a record. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: whatever is in a file, a scan visits exactly the intact lines before the first bad one,
- * tells where they end, finds damage where and only where a line after the bad one proves it, and
- * what it found good is good by itself.
+/* Promise: in any file, a scan visits exactly the intact lines before the first bad one, and
+ * reports where they end. It reports damage if and only if a later line proves that the bad one was
+ * durable. The intact lines also pass a scan on their own.
  *
  * The first byte is the seq that all must be above. The second says which lines of the rest (the
  * n-th modulo eight) keep the checksum that they have; all others get the right one. */

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: request targets and preconditions are read without harm whatever they hold, and reading
- * them means the same each time: what was decoded can be encoded and decoded again, the parts lie
- * in the whole, and a precondition written from what was read is read as the same.
+/* Promise: parsing any request target or precondition is safe. Decoded targets and preconditions
+ * round-trip, and the parts of a target lie inside the input.
  *
  * The first byte says what the rest is: 0 a target, 1 If-Match and If-None-Match, one field a line,
  * 2 bytes to encode, 3 a path. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: any bytes can arrive as a text of changes without harm, and it means the same however it
- * is cut, and on both paths of the decoder.
+/* Promise: importing any bytes is safe, and gives the same changes at any chunk size and on both
+ * paths of the decoder.
  *
  * The first byte says how long the chunks are; the rest is the text. */
 /* Tier: asan */

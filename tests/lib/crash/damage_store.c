@@ -118,7 +118,7 @@ static void write_large(struct damage_store *self)
 	struct ary_upload *upload;
 
 	ARY_CHECK(ary_upload_begin(self->store, &upload, NULL) == ARY_OK);
-	/* What is lost of it is no write. */
+	/* A lost part does not count as a lost write. */
 	self->group_start = oracle->issued;
 	ARY_CHECK(large_cut(self->store, upload, value) == ARY_OK);
 	if (sim_draw(&self->random, 4) > 0) {

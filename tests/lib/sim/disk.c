@@ -328,7 +328,7 @@ static void note_sector(struct sim_inode *inode, uint64_t sector)
 	       left < SIM_SECTOR_BYTES ? left : SIM_SECTOR_BYTES);
 }
 
-/* A size that it has had since the sync is no other outcome. */
+/* A size that it has had since the sync is not another outcome. */
 static void note_size(struct sim_inode *inode)
 {
 	for (size_t i = 0; i < inode->size_count; i++) {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: tests can make exactly the N-th try for memory fail, or all from there on. */
+/* Promise: tests can make exactly the N-th allocation fail, or all from the N-th on. */
 /* Tier: asan */
 #include <stdlib.h>
 #include <string.h>
@@ -16,7 +16,7 @@ static int try_once(void)
 	return got;
 }
 
-TEST(program_sized_memory_is_zeroed)
+TEST(infallible_alloc_returns_zeroed_memory)
 {
 	static const uint8_t zeroes[4096];
 	uint8_t *bytes = ary_alloc(sizeof(zeroes));
@@ -67,7 +67,7 @@ TEST(all_tries_from_the_nth_fail_when_asked)
 	assert_true(try_once());
 }
 
-TEST(program_sized_memory_is_not_made_to_fail)
+TEST(infallible_alloc_ignores_injected_failures)
 {
 	char *copy;
 
@@ -95,7 +95,7 @@ TEST(failing_realloc_keeps_the_old_bytes)
 }
 
 /* Where there was something else, and where there was nothing before. */
-TEST(zeroed_memory_is_zeroed)
+TEST(try_alloc_zeroed_clears_fresh_and_reused_blocks)
 {
 	static const uint8_t zeroes[1 << 20];
 	static const size_t sizes[] = {1, 24, 4000, sizeof(zeroes)};
@@ -112,7 +112,7 @@ TEST(zeroed_memory_is_zeroed)
 	}
 }
 
-TEST(zeroed_memory_fails_on_demand)
+TEST(try_alloc_zeroed_obeys_injected_failures)
 {
 	void *pointer;
 

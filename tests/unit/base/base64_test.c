@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: base64 goes there and back, and each byte string has exactly one text. */
+/* Promise: base64 round-trips, and each byte string has exactly one encoding. */
 /* Tier: asan */
 #include <string.h>
 
@@ -12,7 +12,7 @@ static enum ary_status decode(const char *text, struct ary_buf *out)
 	return ary_base64_decode(ary_bytes_of(text), out);
 }
 
-TEST(rfc4648_vectors_go_there_and_back)
+TEST(rfc4648_vectors_round_trip)
 {
 	static const char *const pairs[][2] = {
 		{"", ""},
@@ -39,7 +39,7 @@ TEST(rfc4648_vectors_go_there_and_back)
 	}
 }
 
-TEST(all_bytes_of_all_sizes_survive)
+TEST(all_bytes_and_sizes_round_trip)
 {
 	uint8_t plain[256];
 	uint8_t text[344];
@@ -91,7 +91,7 @@ TEST(decoded_bytes_are_appended)
 	ary_buf_release(&out);
 }
 
-TEST(text_for_urls_goes_there_and_back)
+TEST(base64url_round_trips)
 {
 	/* Bytes, their text, and their text with padding. */
 	static const char *const rows[][3] = {
@@ -120,7 +120,7 @@ TEST(text_for_urls_goes_there_and_back)
 	ary_buf_release(&out);
 }
 
-TEST(text_that_is_none_for_urls_is_refused)
+TEST(invalid_base64url_is_refused)
 {
 	static const char *const texts[] = {
 		"+/+/", "Z",	"Zg=",	 "Zm8==", "Zm9v=", "Zm9v==",  "Zg===", "=",
@@ -138,7 +138,7 @@ TEST(text_that_is_none_for_urls_is_refused)
 	ary_buf_release(&out);
 }
 
-TEST(missing_memory_is_answered)
+TEST(out_of_memory_is_reported_with_empty_output)
 {
 	struct ary_buf out = {0};
 

@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: the bound holds to the unit, and what is given back is
- * there again. */
+/* Promise: a budget enforces its limit exactly, and returned units can be taken again. */
 /* Tier: asan */
 #include "base/budget.h"
 #include "lib/test.h"
 
-TEST(bound_holds_to_the_unit)
+TEST(take_succeeds_exactly_up_to_the_limit)
 {
 	struct ary_budget budget;
 
@@ -24,7 +23,7 @@ TEST(bound_holds_to_the_unit)
 	assert_true(ary_budget_take(&budget, 10));
 }
 
-TEST(what_was_charged_beyond_the_bound_is_waited_for)
+TEST(overdrawn_budget_refuses_takes_until_repaid)
 {
 	struct ary_budget budget;
 

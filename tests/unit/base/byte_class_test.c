@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a byte is of a class exactly where the standards say so, wherever in a text it is. */
+/* Promise: the byte classes match the standards, at every position of a text. */
 /* Tier: asan */
 #include <string.h>
 
@@ -18,14 +18,14 @@ static void expect_class(unsigned class, const char *others)
 	}
 }
 
-TEST(classes_are_those_of_the_standards)
+TEST(token_host_and_path_classes_match_the_rfcs)
 {
 	expect_class(ARY_BYTE_TOKEN, "!#$%&'*+-.^_`|~");
 	expect_class(ARY_BYTE_HOST, "-._~!$&'()*+,;=%");
 	expect_class(ARY_BYTE_PATH, "-._~/");
 }
 
-TEST(one_other_byte_is_found_anywhere)
+TEST(byte_outside_the_class_is_found_at_any_position)
 {
 	static const char text[] = "a-text.of_27~bytes-in-a-row";
 	const struct ary_bytes bytes = ary_bytes_of(text);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a buffer grows as needed in linear time, and is as it was when memory is out. */
+/* Promise: a buffer grows as needed in linear time, and is unchanged if an allocation fails. */
 /* Tier: asan */
 #include <string.h>
 
@@ -26,7 +26,7 @@ TEST(bytes_are_compared_as_unsigned_and_shorter_first)
 	assert_true(ary_bytes_compare(nothing, bytes("a")) < 0);
 }
 
-TEST(bytes_are_equal_only_when_all_are)
+TEST(equality_and_prefix_checks_compare_every_byte)
 {
 	const struct ary_bytes nothing = {NULL, 0};
 
@@ -63,7 +63,7 @@ TEST(appended_bytes_come_out_in_order)
 	assert_int_equal(buf.size + buf.capacity, 0);
 }
 
-TEST(nothing_can_be_appended_to_nothing)
+TEST(empty_append_to_an_empty_buffer_succeeds)
 {
 	struct ary_buf buf = {0};
 
@@ -92,7 +92,7 @@ static void assert_is(const struct ary_buf *buf, const char *text)
 	assert_true(ary_bytes_equal(ary_buf_view(buf), bytes(text)));
 }
 
-TEST(failing_growth_leaves_the_buffer)
+TEST(failed_growth_leaves_the_buffer_unchanged)
 {
 	struct ary_buf buf = {0};
 	char longer[200];
@@ -139,7 +139,7 @@ TEST(printed_text_has_no_terminator)
 	ary_buf_release(&buf);
 }
 
-TEST(case_of_letters_alone_is_ignored)
+TEST(caseless_comparison_folds_only_letters)
 {
 	assert_true(ary_bytes_are_caseless(ary_bytes_of("If-Match"), "iF-mATCH"));
 	assert_true(ary_bytes_are_caseless((struct ary_bytes){NULL, 0}, ""));
@@ -205,7 +205,7 @@ TEST(append_nul_ends_a_string_and_counts_in_the_size)
 	ary_buf_release(&buf);
 }
 
-TEST(behind_a_prefix_is_the_least_that_does_not_begin_so)
+TEST(prefix_end_is_the_first_key_after_the_prefix_range)
 {
 	static const char *const rows[][2] = {
 		{"", ""},	    {"a", "b"},	  {"ab", "ac"},

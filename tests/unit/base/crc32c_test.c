@@ -45,7 +45,7 @@ static void assert_both(const void *data, size_t size, uint32_t expected)
 	assert_int_equal(by_tables(0, data, size), expected);
 }
 
-TEST(rfc3720_vectors_are_met)
+TEST(checksums_match_the_rfc3720_vectors)
 {
 	uint8_t data[32];
 
@@ -62,7 +62,7 @@ TEST(rfc3720_vectors_are_met)
 	assert_both("123456789", 9, 0xe3069283);
 }
 
-TEST(nothing_has_checksum_zero)
+TEST(empty_input_has_checksum_zero)
 {
 	assert_both(NULL, 0, 0);
 	assert_int_equal(ary_crc32c_more(0xe3069283, NULL, 0), 0xe3069283);
@@ -102,7 +102,7 @@ TEST(chunks_give_the_checksum_of_the_whole)
 }
 
 /* Long inputs take another code path than short ones. Each path also has a remainder to handle. */
-TEST(long_ones_agree_with_the_definition)
+TEST(long_inputs_agree_with_the_definition)
 {
 	static uint8_t data[LONG_BYTES];
 	uint32_t random = 3;

@@ -75,7 +75,7 @@ TEST(line_begins_with_the_time_if_there_is_a_clock)
 				  "level=info event=started port=2\n");
 }
 
-TEST(failure_is_told_with_its_text_quoted)
+TEST(failure_is_logged_with_its_text_quoted)
 {
 	const struct ary_error err = {.status = ARY_IO, .text = "no \"disk\""};
 	struct capture capture = begin_capture();
@@ -102,7 +102,7 @@ TEST(lines_above_the_level_are_dropped)
 	assert_string_equal(text, "level=debug event=shown n=2\nlevel=error event=shown n=4\n");
 }
 
-TEST(line_is_cut_and_stays_one)
+TEST(long_or_multiline_message_becomes_one_bounded_line)
 {
 	struct capture capture = begin_capture();
 	char text[4096];
@@ -131,7 +131,7 @@ TEST(quoting_leaves_no_byte_that_could_break_a_line)
 	assert_ptr_equal(ary_diag_quote("x", out), out);
 }
 
-TEST(quoting_cuts_to_fit)
+TEST(quoting_truncates_long_text_to_the_buffer)
 {
 	char out[ARY_DIAG_QUOTED_BYTES];
 	char text[2000];

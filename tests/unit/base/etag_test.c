@@ -11,7 +11,7 @@
 
 enum { UNTOUCHED = 12345, TEXTS = 200000 };
 
-TEST(the_forms_of_proxies_are_read)
+TEST(etags_with_a_proxy_encoding_suffix_are_parsed)
 {
 	static const char *const texts[] = {
 		"17",	 "17-gzip", "17--gzip", "17;gzip",    "17/gzip",
@@ -26,7 +26,7 @@ TEST(the_forms_of_proxies_are_read)
 	}
 }
 
-TEST(only_whole_quotes_are_removed)
+TEST(unquote_needs_both_quotes)
 {
 	static const char *const quoted[][2] = {
 		{"\"17\"", "17"},
@@ -49,7 +49,7 @@ TEST(only_whole_quotes_are_removed)
 	}
 }
 
-TEST(other_tags_are_not_ours)
+TEST(foreign_etags_are_refused)
 {
 	static const char *const texts[] = {
 		"",	   "-",	       "-gzip",	   "gzip",	"abc",
@@ -69,7 +69,7 @@ TEST(other_tags_are_not_ours)
 
 /* Texts of random fragments: an ETag that is accepted begins with exactly its number, and only a
  * content coding with its separator may follow. */
-TEST(whatever_is_read_begins_with_its_number)
+TEST(accepted_random_etag_is_a_number_with_an_optional_encoding)
 {
 	static const char *const fragments[] = {"0", "1", "29",	  "-",	"--",
 						";", "/", "gzip", "br", "x"};

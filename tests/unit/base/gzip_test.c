@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: what is packed is unpacked to the same bytes by another's code, the same bytes are
- * packed the same, and memory that runs out meanwhile leaves the buffer as it was. */
+/* Promise: an independent decoder restores the compressed bytes, compression is deterministic, and
+ * a failed allocation leaves the buffer unchanged. */
 /* Tier: asan */
 #include <stdlib.h>
 #include <string.h>
@@ -47,7 +47,7 @@ static void expect_round_trip(struct ary_bytes bytes)
 	}
 }
 
-TEST(bytes_come_back)
+TEST(all_sizes_round_trip)
 {
 	static const size_t sizes[] = {0, 1, 2, 4095, 4096, 4097, 65536, LARGE_BYTES};
 
@@ -57,7 +57,7 @@ TEST(bytes_come_back)
 	}
 }
 
-TEST(what_repeats_itself_becomes_small)
+TEST(repetitive_input_compresses_a_hundredfold)
 {
 	struct ary_buf packed = {0};
 

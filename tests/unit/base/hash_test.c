@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: the hash is XXH3, by whatever vectors, and depends on every byte of the key and on the
- * secret. */
+/* Promise: the hash is XXH3 with any SIMD instructions, and depends on every byte of the key and on
+ * the secret. */
 /* Tier: asan */
 #include <stdlib.h>
 #include <string.h>
@@ -26,7 +26,7 @@ static struct ary_hash_secret secret_from(uint32_t seed)
 	return secret;
 }
 
-TEST(hash_is_that_of_the_library)
+TEST(hash_matches_the_xxh3_library)
 {
 	struct ary_hash_secret secret;
 	struct ary_bytes key = ary_bytes_of("username");
@@ -68,7 +68,7 @@ TEST(hash_depends_on_every_byte)
 	}
 }
 
-TEST(no_bytes_have_a_hash)
+TEST(null_and_empty_input_hash_equally)
 {
 	struct ary_hash_secret secret = secret_from(4);
 
@@ -76,7 +76,7 @@ TEST(no_bytes_have_a_hash)
 		    ary_hash(&secret, ary_bytes_of("")));
 }
 
-TEST(long_hash_is_the_same)
+TEST(long_input_variant_equals_the_plain_hash)
 {
 	enum { BLOCK_BYTES = 256 << 10 };
 	struct ary_hash_secret secret = secret_from(5);

@@ -7,7 +7,7 @@
 #include "base/histogram.h"
 #include "lib/test.h"
 
-TEST(duration_counts_up_to_its_bound)
+TEST(bucket_includes_its_upper_bound)
 {
 	for (size_t i = 0; i < ARY_HISTOGRAM_BOUNDS; i++) {
 		struct ary_histogram histogram = {0};

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a number is taken from its one spelling within its range, or not at all. */
+/* Promise: numbers, sizes and durations are parsed only if they are well-formed and in range. */
 /* Tier: asan */
 #include <inttypes.h>
 #include <stdio.h>
@@ -38,7 +38,7 @@ TEST(numbers_up_to_64_bits_are_parsed)
 	assert_size("18446744073709551615", UINT64_MAX);
 }
 
-TEST(lengths_of_time_may_have_a_unit)
+TEST(durations_are_parsed_with_an_optional_unit)
 {
 	static const struct {
 		const char *text;
@@ -141,7 +141,7 @@ TEST(random_durations_are_rounded_up)
 	}
 }
 
-TEST(what_is_no_number_is_refused)
+TEST(malformed_numbers_are_refused)
 {
 	static const char *const texts[] = {
 		"",
@@ -186,7 +186,7 @@ TEST(only_the_bytes_given_are_read)
 	assert_int_equal(value, 12);
 }
 
-TEST(sizes_have_suffixes)
+TEST(size_suffixes_are_powers_of_1024)
 {
 	assert_size("1k", 1024);
 	assert_size("1K", 1024);
@@ -210,7 +210,7 @@ TEST(sizes_have_suffixes)
 	assert_size("18014398509481983k", UINT64_C(18014398509481983) << 10);
 }
 
-TEST(sizes_that_are_none_are_refused)
+TEST(malformed_or_overflowing_sizes_are_refused)
 {
 	static const char *const texts[] = {
 		"k",
@@ -246,7 +246,7 @@ TEST(sizes_that_are_none_are_refused)
 	assert_int_equal(value, UNTOUCHED);
 }
 
-TEST(random_sizes_are_rounded_up_and_never_in_mb)
+TEST(fractional_sizes_round_up_and_ambiguous_units_are_refused)
 {
 	unsigned seed = printed_seed();
 
@@ -266,7 +266,7 @@ TEST(random_sizes_are_rounded_up_and_never_in_mb)
 	}
 }
 
-TEST(hex_goes_there_and_back)
+TEST(hex32_round_trips)
 {
 	static const uint32_t values[] = {0, 1, 0x9f1c03aa, 0x01234567, 0x89abcdef, UINT32_MAX};
 	uint8_t digits[8];
@@ -290,7 +290,7 @@ TEST(bytes_become_two_hex_digits_each)
 	assert_memory_equal(digits, "0009a07fff.", sizeof(digits));
 }
 
-TEST(hex_of_other_characters_is_refused)
+TEST(hex32_accepts_only_lowercase_hex_digits)
 {
 	static const char bad[] = {'A', 'F', 'g', 'G', '/', ':', '`', '@', ' ', '-', 'x', '\0'};
 	uint32_t value = UNTOUCHED;
@@ -319,7 +319,7 @@ static void check_written(uint64_t number)
 	assert_true(value == number);
 }
 
-TEST(numbers_are_written_as_they_are_read)
+TEST(formatted_numbers_round_trip)
 {
 	for (uint64_t number = 0; number < 20000; number++)
 		check_written(number);

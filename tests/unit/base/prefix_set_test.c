@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a set of prefixes answers as one looks at them one by one, whatever was added, in which
- * order, and also when memory runs out. */
+/* Promise: a prefix set answers like a linear search of its prefixes, in any insertion order, and
+ * also after a failed allocation. */
 /* Tier: asan */
 #include <string.h>
 
@@ -118,7 +118,7 @@ static void add_all(struct ary_prefixes *set, const size_t added[ADDED])
 		assert_true(ary_prefixes_add(set, string_at(added[i], text)));
 }
 
-TEST(any_three_prefixes_in_any_order)
+TEST(any_three_prefixes_match_the_model_in_any_insertion_order)
 {
 	for (size_t i = 0; i < (size_t)STRINGS * STRINGS * STRINGS; i++) {
 		const size_t added[ADDED] = {
@@ -138,7 +138,7 @@ TEST(any_three_prefixes_in_any_order)
 	}
 }
 
-TEST(empty_set_has_nothing)
+TEST(empty_set_matches_no_key)
 {
 	const struct ary_prefixes set = {.count = 0};
 	struct ary_bytes part;
@@ -149,7 +149,7 @@ TEST(empty_set_has_nothing)
 	assert_false(ary_prefixes_next_below(&set, ary_bytes_of(""), &at, &part));
 }
 
-TEST(without_memory_the_set_stays)
+TEST(out_of_memory_leaves_the_set_unchanged)
 {
 	struct ary_prefixes set = {.count = 0};
 	bool is_added = false;

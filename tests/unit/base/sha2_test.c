@@ -53,7 +53,7 @@ static void expect_hex(const uint8_t *digest, size_t size, const char *hex)
 	assert_string_equal(text, hex);
 }
 
-TEST(digests_are_those_of_the_standard)
+TEST(digests_match_the_standard_vectors)
 {
 	memset(million, 'a', sizeof(million));
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {

@@ -17,7 +17,7 @@ TEST(each_status_has_a_name_and_a_text)
 		assert_true(strlen(ary_status_text((enum ary_status)i)) > 1);
 }
 
-TEST(fail_fills_the_error_and_answers_the_status)
+TEST(fail_fills_the_error_and_returns_the_status)
 {
 	struct ary_error err = {.os_errno = 7};
 
@@ -27,7 +27,7 @@ TEST(fail_fills_the_error_and_answers_the_status)
 	assert_string_equal(err.text, "line 3 of a.log");
 }
 
-TEST(no_error_to_fill_is_fine)
+TEST(null_error_pointer_is_allowed)
 {
 	assert_int_equal(ary_fail(NULL, ARY_BUSY, "x"), ARY_BUSY);
 	assert_int_equal(ary_fail_errno(NULL, ENOENT, "x"), ARY_NOT_FOUND);
@@ -84,7 +84,7 @@ TEST(wrap_puts_the_context_first)
 	assert_memory_equal(err.text, "log 42: sync: ", 14);
 }
 
-TEST(wrap_cuts_to_fit)
+TEST(wrap_truncates_long_text_and_keeps_the_outer_context)
 {
 	struct ary_error err;
 
@@ -106,7 +106,7 @@ TEST(wrap_may_use_the_text_it_replaces)
 	assert_string_equal(err.text, "<again inner: inner>");
 }
 
-TEST(text_is_one_line)
+TEST(control_characters_in_the_text_become_spaces)
 {
 	struct ary_error err;
 

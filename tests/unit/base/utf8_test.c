@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: what RFC 3629 calls UTF-8 is valid, and nothing else is. */
+/* Promise: the validator accepts exactly the UTF-8 of RFC 3629. */
 /* Tier: asan */
 #include <string.h>
 
@@ -122,7 +122,7 @@ static size_t encode(uint32_t code, uint8_t out[4])
 	return size;
 }
 
-TEST(every_code_point_is_judged)
+TEST(only_surrogates_and_code_points_above_10ffff_are_invalid)
 {
 	uint8_t bytes[4];
 

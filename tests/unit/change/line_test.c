@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: every form of line that a store of this kind ever wrote is read for what it says, and
- * what is written is read back byte for byte. */
+/* Promise: every line format that a store of this kind ever wrote is decoded correctly, and encoded
+ * changes round-trip byte for byte. */
 /* Tier: asan */
 #include <jansson.h>
 #include <stdio.h>
@@ -39,7 +39,7 @@ static void assert_bytes(struct ary_bytes bytes, const char *expected)
 		fail_msg("'%.*s' is not '%s'", (int)bytes.size, (const char *)bytes.data, expected);
 }
 
-TEST(every_form_is_read)
+TEST(every_supported_line_format_is_decoded)
 {
 	static const struct row rows[] = {
 		/* As the article prints them. */
@@ -109,7 +109,7 @@ static enum ary_status decode_sealed(const char *body, struct ary_buf *line,
 	return ary_change_decode(ary_buf_view(line), scratch, out, NULL);
 }
 
-TEST(lines_of_our_log_are_read)
+TEST(log_records_are_decoded_as_changes)
 {
 	struct ary_buf line = {0};
 	struct ary_buf scratch = {0};
@@ -200,7 +200,7 @@ static void assert_marks_say_of_what(const char *start, uint64_t seq)
 	ary_buf_release(&scratch);
 }
 
-TEST(lines_of_a_feed_are_read)
+TEST(reset_and_mark_lines_of_a_feed_are_decoded)
 {
 	struct ary_buf line = {0};
 	struct ary_buf scratch = {0};
@@ -325,7 +325,7 @@ static void assert_refused_if_changed(json_t *root)
 }
 
 /* jq, Python and others write the same fields with other spaces, escapes, and another order. */
-TEST(a_line_that_was_written_anew_keeps_its_checksum)
+TEST(reformatted_json_line_still_passes_its_checksum)
 {
 	static const size_t flags[] = {
 		0, JSON_COMPACT, JSON_ENSURE_ASCII, JSON_ESCAPE_SLASH, JSON_SORT_KEYS,
@@ -352,7 +352,7 @@ TEST(a_line_that_was_written_anew_keeps_its_checksum)
 }
 
 /* Whichever bit of a line of ours is flipped: it is not read as another write. */
-TEST(damaged_line_of_our_log_is_refused)
+TEST(log_record_with_any_flipped_bit_is_refused)
 {
 	struct ary_buf line = {0};
 	struct ary_buf scratch = {0};
@@ -407,7 +407,7 @@ static void assert_round_trip(struct ary_bytes key, struct ary_bytes value, cons
 	ary_buf_release(&scratch);
 }
 
-TEST(what_is_written_is_read_back)
+TEST(keys_and_values_of_any_bytes_round_trip)
 {
 	static const char *const texts[] = {
 		"k",
@@ -434,7 +434,7 @@ TEST(what_is_written_is_read_back)
 	ary_buf_release(&big);
 }
 
-TEST(forms_of_what_is_written)
+TEST(encoder_writes_the_expected_json)
 {
 	struct ary_change foreign = {
 		.op = ARY_CHANGE_SET,
@@ -485,7 +485,7 @@ static void encode_without_memory(const struct ary_change *foreign)
 	ary_buf_release(&whole);
 }
 
-TEST(memory_that_ends_in_a_line_is_told)
+TEST(out_of_memory_in_the_middle_of_encoding_is_reported)
 {
 	const struct ary_bytes sha256 = ary_bytes_of("hhhhhhhhhhhhhhhhhhhhhhhhhhhhhhhh");
 	struct ary_change foreign = {
@@ -511,7 +511,7 @@ TEST(memory_that_ends_in_a_line_is_told)
 }
 
 /* Each try for memory fails in turn: it is told, and OUT is left alone. */
-TEST(memory_that_is_out_is_told)
+TEST(out_of_memory_is_reported_and_leaves_the_output_unchanged)
 {
 	const struct ary_bytes line =
 		ary_bytes_of("{\"cmd\":\"Set\",\"key\":\"k\",\"value_b64\":\"gIE=\"}\n");
@@ -532,7 +532,7 @@ TEST(memory_that_is_out_is_told)
 }
 
 /* The JSON library's tries, too, none of which may make a good line a bad one. */
-TEST(memory_that_is_out_is_never_a_bad_line)
+TEST(out_of_memory_is_never_reported_as_corruption)
 {
 	static const char *const texts[] = {
 		"{\"cmd\":\"Set\",\"key\":\"k\",\"value_b64\":\"gIE=\",\"ttl\":\"1m\"}\n",

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a JSON merge patch follows RFC 7396, and keeps the order and the text of all that it
- * does not name. What is not JSON, is ambiguous or is past a limit is refused with its cause.
+/* Promise: a JSON merge patch follows RFC 7396, and keeps the order and the text of the members
+ * that it does not name. Input that is not JSON, is ambiguous or exceeds a limit is refused with
+ * its cause.
  *
  * ARYAVARTH_SEED draws the random documents. */
 /* Tier: asan */
@@ -100,7 +101,7 @@ TEST(examples_of_the_rfc_hold)
 	       "{\"name\":\"new\",\"owner\":{\"id\":7},\"tags\":[1],\"body\":\"b\",\"port\":80}");
 }
 
-TEST(patch_that_is_no_object_is_refused)
+TEST(non_object_patch_is_refused)
 {
 	static const char *const rows[] = {"[\"c\",\"d\"]", "[\"c\"]", "null", "\"bar\"", "1"};
 
@@ -193,7 +194,7 @@ TEST(no_duplicate_shadows_a_patched_member)
 			 "has a duplicate name at offset 18");
 }
 
-TEST(what_is_not_json_is_refused_with_cause_and_offset)
+TEST(invalid_json_is_refused_with_cause_and_offset)
 {
 	static const char *const rows[][2] = {
 		{"", "it is empty"},
@@ -282,7 +283,7 @@ TEST(objects_of_100000_members_are_merged)
 }
 
 /* The target borrows from the output, which a failure must leave as it was. */
-TEST(each_allocation_may_fail)
+TEST(failed_allocation_leaves_the_target_unchanged)
 {
 	struct ary_buf a = {0}, b = {0}, out = {0};
 	struct ary_bytes patch = ary_bytes_of(numbered(&a, 100, 300));

@@ -31,7 +31,7 @@ static void mark_ends(const char *text, size_t chunk, char *out)
 	*out = '\0';
 }
 
-TEST(objects_end_where_they_should)
+TEST(object_boundaries_are_found_at_any_chunk_size)
 {
 	static const char *const rows[] = {
 		"{\"a\":1}\n|{\"a\":{\"b\":2}}\r\n|\n|{}",

@@ -114,7 +114,7 @@ static void add_member(struct ary_buf *line, uint64_t *seed, const struct member
 	add(line, "'");
 }
 
-TEST(random_lines_mean_the_same_on_both_paths)
+TEST(fast_path_and_jansson_agree_on_random_lines)
 {
 	uint64_t seed = number_from("ARYAVARTH_SEED", (uint64_t)time(NULL));
 	const unsigned lines = sample_of(900000);

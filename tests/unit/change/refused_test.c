@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a line that says nothing clear is refused, and the reason names what is wrong. */
+/* Promise: a malformed or ambiguous line is refused, and the error names the defect. */
 /* Tier: asan */
 #include <string.h>
 
@@ -78,7 +78,7 @@ static const char *const rows[][2] = {
 	{SET_WITH("\"expires\":1763796000"), "milliseconds"},
 	{SET_WITH("\"expires\":3600"), "milliseconds"},
 	{SET_WITH("\"expires\":1763796000123456"), "milliseconds"},
-	/* What is no JSON at all. */
+	/* Not JSON at all. */
 	{"\x1f\x8b\x08", "gzip"},
 	{"PK\x03\x04", "zip"},
 	{SET_WITH("\"type\":\"\xe4\""), "iconv"},
@@ -96,7 +96,7 @@ static const char *const rows[][2] = {
 	{"{\"cmd\":\"Set\",\"key\":\"k\",\"value\":\"v\",\"crc\":1}", "checksum"},
 };
 
-TEST(unclear_lines_are_refused)
+TEST(malformed_lines_are_refused_with_a_reason)
 {
 	struct ary_buf line = {0};
 	struct ary_buf scratch = {0};

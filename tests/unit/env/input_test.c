@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: what a person names is read to its end, whatever kind of file it is; only what can be
- * read again counts as such; and a file that grows while it is read ends where it ended. */
+/* Promise: an input file of any type is read to its end. A pipe does not count as repeatable. Bytes
+ * appended to a file after the open are not read. */
 /* Tier: asan */
 #include <fcntl.h>
 #include <stdio.h>
@@ -67,7 +67,7 @@ static void assert_rest(struct ary_input *input, size_t size, const char *expect
 	assert_string_equal(data, expected);
 }
 
-TEST(file_is_read_to_its_end_and_again)
+TEST(regular_file_can_be_read_repeatedly)
 {
 	char path[TMPDIR_PATH_BYTES];
 	uint64_t bytes;
@@ -82,7 +82,7 @@ TEST(file_is_read_to_its_end_and_again)
 	}
 }
 
-TEST(what_is_appended_meanwhile_is_not_read)
+TEST(bytes_appended_after_the_open_are_not_read)
 {
 	char path[TMPDIR_PATH_BYTES];
 
@@ -130,7 +130,7 @@ TEST(pipe_is_read_once)
 	ary_input_close(input);
 }
 
-TEST(what_cannot_be_read_is_refused)
+TEST(missing_file_or_directory_as_input_is_refused)
 {
 	struct ary_input *input = NULL;
 	struct ary_error err = {0};

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: memory by the page is zero, begins at a large page, and is the taker's alone until he
- * gives it back; a try for it can be made to fail as any other. */
+/* Promise: allocated pages are zeroed, aligned to a huge page, and overlap no others. Tests can
+ * make their allocation fail like any other. */
 /* Tier: asan */
 #include <string.h>
 #include <unistd.h>
@@ -39,7 +39,7 @@ TEST(pages_are_zero_and_overlap_no_others)
 	}
 }
 
-TEST(try_fails_when_told_to)
+TEST(page_allocation_obeys_injected_failures)
 {
 	ary_alloc_fail_at(2, 0);
 	void *pages = ary_pages_try_alloc(BYTES);

@@ -83,7 +83,7 @@ TEST(only_the_last_component_is_created)
 	ary_dir_close(dir);
 }
 
-TEST(relative_path_is_created_here)
+TEST(relative_path_is_created_in_the_working_directory)
 {
 	struct tmpdir_open *fixture = *state;
 	char before[4096];
@@ -103,7 +103,7 @@ TEST(relative_path_is_created_here)
 	assert_open_fails("", false, ARY_NOT_FOUND);
 }
 
-TEST(what_is_no_directory_is_refused)
+TEST(opening_a_non_directory_fails)
 {
 	struct tmpdir_open *fixture = *state;
 	char path[TMPDIR_PATH_BYTES];
@@ -169,7 +169,7 @@ TEST(listing_gives_every_name_once)
 	}
 }
 
-TEST(listing_ends_when_asked)
+TEST(visitor_can_stop_a_listing)
 {
 	struct tmpdir_open *fixture = *state;
 	struct names names = {.visits_max = 1};
@@ -189,7 +189,7 @@ TEST(empty_directory_has_no_names)
 	assert_int_equal(names.visits, 0);
 }
 
-TEST(rename_replaces)
+TEST(rename_replaces_the_target_file)
 {
 	struct tmpdir_open *fixture = *state;
 	struct names names = {.visits_max = 100};
@@ -206,7 +206,7 @@ TEST(rename_replaces)
 	assert_holds(fixture->dir, "old", "new");
 }
 
-TEST(unlink_removes)
+TEST(unlink_removes_the_file_or_reports_not_found)
 {
 	struct tmpdir_open *fixture = *state;
 	struct names names = {.visits_max = 100};
@@ -221,7 +221,7 @@ TEST(unlink_removes)
 	assert_int_equal(ary_dir_sync(fixture->dir, NULL), ARY_OK);
 }
 
-TEST(space_is_plausible)
+TEST(free_space_is_at_most_the_total_space)
 {
 	struct tmpdir_open *fixture = *state;
 	uint64_t free_bytes = UINT64_MAX;
@@ -232,7 +232,7 @@ TEST(space_is_plausible)
 	assert_true(free_bytes <= total_bytes);
 }
 
-TEST(handle_stays_with_its_directory)
+TEST(handle_stays_valid_after_its_directory_is_renamed)
 {
 	struct tmpdir_open *fixture = *state;
 	char before[TMPDIR_PATH_BYTES];

@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a read or write that the system cuts short is gone on with; one that a signal interrupts
- * is made again, but not for ever; one that takes nothing fails; and what a failed write says of
- * how much was taken is true. A sync is made once, whatever it answers; and of a
- * directory that is found, too, where it can be. A read from the page cache never falls back to
- * one that could wait, with RWF_NOWAIT or without it.
+/* Promise: short reads and writes are continued. EINTR is retried a bounded number of times. A
+ * write without progress fails, and a failed write reports the bytes written. An fsync is never
+ * retried. Opening an existing directory syncs its parent where possible. A read from the page
+ * cache never falls back to one that could wait, with RWF_NOWAIT or without it.
  *
- * The calls of the system are those of this file, which make the real ones, or do not. */
+ * This file wraps the system calls to inject the faults. */
 /* Tier: asan */
 /* NOLINTNEXTLINE(clang-diagnostic-reserved-macro-identifier): the C library reads it */
 #undef _FORTIFY_SOURCE /* which would give the calls other names */
@@ -169,7 +168,7 @@ static void expect_file(const char *text)
 	assert_memory_equal(got, text, size);
 }
 
-TEST(short_reads_are_gone_on_with)
+TEST(short_reads_are_continued)
 {
 	char got[20];
 	size_t size;
@@ -244,7 +243,7 @@ TEST(only_long_reads_have_readahead)
 	assert_int_equal(last_hint, POSIX_FADV_NORMAL);
 }
 
-TEST(short_writes_are_gone_on_with)
+TEST(short_writes_are_continued)
 {
 	size_t written;
 
@@ -261,7 +260,7 @@ TEST(short_writes_are_gone_on_with)
 	}
 }
 
-TEST(interrupted_calls_are_made_again)
+TEST(interrupted_calls_are_retried)
 {
 	char got[10];
 	size_t size;
@@ -286,7 +285,7 @@ TEST(interrupted_calls_are_made_again)
 	}
 }
 
-TEST(calls_that_are_always_interrupted_end)
+TEST(endless_eintr_fails_instead_of_looping)
 {
 	struct ary_error error;
 	char got[10];
@@ -303,7 +302,7 @@ TEST(calls_that_are_always_interrupted_end)
 	expect_file("abcd456789");
 }
 
-TEST(failed_write_says_what_was_taken)
+TEST(failed_write_reports_the_bytes_written)
 {
 	static const struct {
 		int os_errno;
@@ -340,7 +339,7 @@ TEST(failed_read_is_not_the_end_of_the_file)
 	assert_int_equal(size, 77);
 }
 
-TEST(sync_is_made_once)
+TEST(failed_fsync_is_not_retried)
 {
 	static const int os_errnos[] = {EIO, ENOSPC, EINTR};
 
@@ -352,7 +351,7 @@ TEST(sync_is_made_once)
 }
 
 /* File systems say in several ways that they do not sync directories; of a file it is a failure. */
-TEST(directory_that_cannot_be_synced_is_told_apart)
+TEST(unsupported_directory_fsync_differs_from_an_io_error)
 {
 	static const int os_errnos[] = {EINVAL, EBADF, ENOSYS, EISDIR, ENOTSUP};
 	char path[TMPDIR_PATH_BYTES + 4];
@@ -372,7 +371,7 @@ TEST(directory_that_cannot_be_synced_is_told_apart)
 }
 
 /* Who made it may have been killed before it was synced. */
-TEST(directory_that_is_there_is_made_durable_where_that_can_be)
+TEST(opening_an_existing_directory_tries_to_sync_its_parent)
 {
 	char path[TMPDIR_PATH_BYTES + 4];
 	struct ary_dir *inner;
@@ -391,7 +390,7 @@ TEST(directory_that_is_there_is_made_durable_where_that_can_be)
 	}
 }
 
-TEST(space_that_is_not_told_is_not_full)
+TEST(unreported_disk_space_counts_as_unlimited)
 {
 	uint64_t free_bytes = 0;
 	uint64_t total_bytes = 0;

@@ -83,7 +83,7 @@ TEST(missing_file_is_not_found)
 	assert_refused(*state, "absent", ARY_OPEN_WRITE, ARY_NOT_FOUND);
 }
 
-TEST(what_is_written_is_read)
+TEST(written_bytes_are_read_back)
 {
 	struct ary_file *file = open_file(*state, "f", ARY_OPEN_CREATE_NEW);
 	char data[16] = "";
@@ -103,7 +103,7 @@ TEST(what_is_written_is_read)
 	assert_int_equal(ary_file_close(file, NULL), ARY_OK);
 }
 
-TEST(reading_beyond_the_end_gives_less)
+TEST(read_beyond_the_end_is_short)
 {
 	struct ary_file *file = open_file(*state, "f", ARY_OPEN_CREATE_NEW);
 	char data[16];
@@ -120,7 +120,7 @@ TEST(reading_beyond_the_end_gives_less)
 	assert_int_equal(ary_file_close(file, NULL), ARY_OK);
 }
 
-TEST(offsets_beyond_4_gib_are_kept_apart)
+TEST(offsets_beyond_4_gib_do_not_wrap)
 {
 	struct ary_file *file = open_file(*state, "f", ARY_OPEN_CREATE_NEW);
 	const uint64_t far = (UINT64_C(1) << 32) + 7;
@@ -185,7 +185,7 @@ TEST(file_for_reading_cannot_be_written)
 
 /* The file size limit of the process stands for a full disk: the kernel takes what fits, then
  * refuses. */
-TEST(short_write_says_how_much_was_taken)
+TEST(short_write_reports_the_bytes_written)
 {
 	struct ary_file *file = open_file(*state, "f", ARY_OPEN_CREATE_NEW);
 	struct rlimit before;
@@ -229,7 +229,7 @@ TEST(only_regular_files_are_opened)
 	assert_refused(fixture, "folder", ARY_OPEN_READ, ARY_IO);
 }
 
-TEST(no_descriptor_is_left_behind)
+TEST(opens_leak_no_descriptor)
 {
 	struct tmpdir_open *fixture = *state;
 	int before = dup(STDIN_FILENO);
@@ -298,7 +298,7 @@ TEST(lease_of_another_process_is_waited_for)
 	assert_true(WIFEXITED(status) && WEXITSTATUS(status) == 0);
 }
 
-TEST(closing_nothing_is_fine)
+TEST(closing_null_is_allowed)
 {
 	assert_int_equal(ary_file_close(NULL, NULL), ARY_OK);
 	ary_dir_close(NULL);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: one process at a time holds the lock, others learn which, and its end frees it. */
+/* Promise: one process at a time holds the lock. Others learn the holder's pid, and the holder's
+ * exit frees the lock. */
 /* Tier: asan */
 #include <fcntl.h>
 #include <signal.h>
@@ -120,7 +121,7 @@ TEST(second_holder_in_the_process_is_refused)
 	assert_int_equal(ary_file_close(lock, NULL), ARY_OK);
 }
 
-TEST(other_process_is_refused_and_named)
+TEST(lock_held_by_another_process_is_refused_with_its_pid)
 {
 	pid_t child = start_holder(*state);
 
@@ -141,7 +142,7 @@ TEST(lock_is_free_after_its_holder_was_killed)
 	assert_int_equal(ary_file_close(lock, NULL), ARY_OK);
 }
 
-TEST(longer_old_contents_do_not_stay)
+TEST(locking_replaces_longer_old_file_contents)
 {
 	struct tmpdir_open *fixture = *state;
 	char path[TMPDIR_PATH_BYTES];
@@ -157,7 +158,7 @@ TEST(longer_old_contents_do_not_stay)
 }
 
 /* The system knows the process, where it lists its locks. */
-TEST(holder_without_its_id_in_the_file_is_told)
+TEST(holder_is_reported_even_if_the_lock_file_has_no_pid)
 {
 	static const char *const contents[] = {"", "12", "abc\n", "-1\n", "\n"};
 	struct tmpdir_open *fixture = *state;
@@ -205,7 +206,7 @@ static struct ary_file *share_lock(struct tmpdir_open *fixture)
 	return lock;
 }
 
-TEST(shared_lock_is_never_made)
+TEST(shared_lock_never_creates_the_lock_file)
 {
 	struct tmpdir_open *fixture = *state;
 	char path[TMPDIR_PATH_BYTES];
@@ -218,7 +219,7 @@ TEST(shared_lock_is_never_made)
 	assert_int_not_equal(stat(tmpdir_join(&fixture->tmpdir, "LOCK", path), &status), 0);
 }
 
-TEST(shared_lock_keeps_out_holders_and_is_kept_out)
+TEST(shared_and_exclusive_locks_exclude_each_other)
 {
 	struct tmpdir_open *fixture = *state;
 	struct ary_file *lock = take_lock(fixture);
@@ -257,7 +258,7 @@ static struct ary_dir *open_again(const struct tmpdir_open *fixture)
 	return dir;
 }
 
-TEST(lock_outlasts_its_file)
+TEST(lock_still_holds_after_its_file_is_deleted)
 {
 	struct tmpdir_open *fixture = *state;
 	struct ary_dir *other = open_again(fixture);
@@ -283,7 +284,7 @@ TEST(lock_outlasts_its_file)
 	assert_int_equal(ary_file_close(lock, NULL), ARY_OK);
 }
 
-TEST(readers_keep_the_folder_without_a_file)
+TEST(reader_excludes_writers_even_without_a_lock_file)
 {
 	struct tmpdir_open *fixture = *state;
 	struct ary_dir *other = open_again(fixture);
@@ -299,7 +300,7 @@ TEST(readers_keep_the_folder_without_a_file)
 }
 
 /* As a program does that knows of the file only. */
-TEST(refused_holder_leaves_the_folder)
+TEST(failed_lock_attempt_releases_the_directory_lock)
 {
 	struct tmpdir_open *fixture = *state;
 	struct ary_dir *other = open_again(fixture);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: without RWF_NOWAIT, a cached read asks mincore about the right pages, and returns what
- * the file has, as it grows and as it is cut. Its maps are few, and end with the file. */
+/* Promise: without RWF_NOWAIT, a cached read asks mincore about the right pages, and returns the
+ * file's contents, also after appends and truncation. A file has few mappings, and closing it
+ * unmaps them. */
 /* Tier: asan */
 #include <errno.h>
 #include <stdio.h>
@@ -136,7 +137,7 @@ static void expect(struct scene *scene, struct ary_file *file, uint64_t offset, 
 	assert_string_equal(asked.access, "---s");
 }
 
-TEST(reads_what_the_file_has)
+TEST(cached_read_returns_the_file_contents_at_any_offset)
 {
 	struct scene *scene = *state;
 	size_t end = PAGES * scene->page_bytes;
@@ -150,7 +151,7 @@ TEST(reads_what_the_file_has)
 	assert_int_equal(ary_file_close(file, NULL), ARY_OK);
 }
 
-TEST(reads_what_is_appended)
+TEST(cached_read_sees_appended_bytes)
 {
 	struct scene *scene = *state;
 	size_t page = scene->page_bytes;
@@ -166,7 +167,7 @@ TEST(reads_what_is_appended)
 	assert_int_equal(ary_file_close(file, NULL), ARY_OK);
 }
 
-TEST(what_is_cut_off_is_gone)
+TEST(cached_read_does_not_see_truncated_bytes)
 {
 	struct scene *scene = *state;
 	size_t page = scene->page_bytes;
@@ -181,7 +182,7 @@ TEST(what_is_cut_off_is_gone)
 	assert_int_equal(ary_file_close(file, NULL), ARY_OK);
 }
 
-TEST(maps_double_and_end_with_the_file)
+TEST(mappings_double_in_size_and_are_unmapped_at_close)
 {
 	enum { MIB = 1 << 20 };
 	struct scene *scene = *state;
@@ -197,7 +198,7 @@ TEST(maps_double_and_end_with_the_file)
 	assert_int_equal(scan_maps("/doubles", 0), 0);
 }
 
-TEST(many_files_come_and_go)
+TEST(cached_reads_work_while_many_files_open_and_close)
 {
 	struct scene *scene = *state;
 	struct ary_file *files[FILES];
@@ -216,7 +217,7 @@ TEST(many_files_come_and_go)
 	}
 }
 
-TEST(more_than_there_are_addresses_is_not_mapped)
+TEST(offset_beyond_the_address_space_is_not_mapped)
 {
 	struct scene *scene = *state;
 	struct ary_file *file = make_file(scene, "huge");
@@ -229,7 +230,7 @@ TEST(more_than_there_are_addresses_is_not_mapped)
 }
 
 #if !SANITIZED /* sanitizers take addresses of their own */
-TEST(many_maps_leave_addresses_to_memory)
+TEST(mappings_leave_address_space_for_allocations)
 {
 	struct scene *scene = *state;
 	struct ary_file *files[FILES];

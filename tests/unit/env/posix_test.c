@@ -7,7 +7,7 @@
 #include "env/env.h"
 #include "lib/test.h"
 
-TEST(wall_clock_is_that_of_the_system)
+TEST(wall_clock_matches_the_system_clock)
 {
 	uint64_t before = (uint64_t)time(NULL);
 	uint64_t wall_ms = ary_wall_ms(ary_env_posix());

@@ -36,7 +36,7 @@ static int run(const char *command, struct ary_bytes input, const char *x)
 	return ary_process_wait(process);
 }
 
-TEST(exit_statuses_come_back)
+TEST(exit_status_or_signal_of_the_child_is_returned)
 {
 	const struct ary_bytes none = {NULL, 0};
 
@@ -57,7 +57,7 @@ TEST(variables_are_added_and_replaced)
 	assert_string_equal(getenv("X"), "old");
 }
 
-TEST(input_arrives_whole)
+TEST(child_gets_all_of_a_large_stdin)
 {
 	uint8_t *large = malloc(LARGE_BYTES);
 
@@ -70,7 +70,7 @@ TEST(input_arrives_whole)
 	free(large);
 }
 
-TEST(nothing_else_is_inherited)
+TEST(child_inherits_no_extra_descriptor_or_ignored_sigpipe)
 {
 	const struct ary_bytes none = {NULL, 0};
 	int open_file = dup(STDERR_FILENO);

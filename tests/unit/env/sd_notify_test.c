@@ -41,7 +41,7 @@ static void expect_message(int fd, const char *wanted)
 	assert_string_equal(got, wanted);
 }
 
-TEST(each_state_is_a_message)
+TEST(each_state_is_sent_as_one_datagram)
 {
 	struct tmpdir dir;
 	char names[2][TMPDIR_PATH_BYTES + 8];
@@ -61,7 +61,7 @@ TEST(each_state_is_a_message)
 	tmpdir_remove(&dir);
 }
 
-TEST(without_a_service_manager)
+TEST(unset_socket_is_ignored_and_a_bad_socket_is_an_error)
 {
 	struct ary_error err;
 

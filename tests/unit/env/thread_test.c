@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: threads exclude each other, wait for each other, and are out of the way of signals. */
+/* Promise: locks exclude, condition variables wake and time out, and new threads block signals. */
 /* Tier: tsan */
 #include <signal.h>
 #include <stdatomic.h>
@@ -62,7 +62,7 @@ static void count_under_mutex(void *context)
 	}
 }
 
-TEST(mutex_excludes)
+TEST(mutex_loses_no_concurrent_increment)
 {
 	struct ary_thread threads[THREADS];
 	struct shared shared;
@@ -220,7 +220,7 @@ TEST(wait_ends_when_the_time_is_up)
 	release(&shared);
 }
 
-TEST(pause_is_not_shorter_than_asked_for)
+TEST(sleep_lasts_at_least_the_requested_time)
 {
 	struct ary_env *env = ary_env_posix();
 	uint64_t start = ary_monotonic_ns(env);
@@ -240,7 +240,7 @@ static void open_and_signal(void *context)
 	ary_mutex_unlock(&shared->mutex);
 }
 
-TEST(signal_ends_the_longest_wait)
+TEST(cond_signal_wakes_a_wait_with_a_huge_timeout)
 {
 	static const uint64_t waits_ms[] = {20000, 3600 * UINT64_C(1000000), UINT64_MAX};
 
@@ -314,7 +314,7 @@ TEST(thread_has_its_name_cut_to_fit)
 	assert_string_equal(seen.name, "0123456789abcde");
 }
 
-TEST(join_of_what_does_not_run_does_nothing)
+TEST(joining_an_unstarted_or_joined_thread_does_nothing)
 {
 	struct ary_thread thread = {0};
 	struct shared shared;

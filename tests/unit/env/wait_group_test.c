@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: waiting ends when the last request leaves, whichever thread that is on, and not before
- * while there is time. */
+/* Promise: a wait returns when the last request leaves, on any thread. Only its timeout ends it
+ * earlier. */
 /* Tier: tsan */
 #include <stdlib.h>
 
@@ -9,7 +9,7 @@
 
 enum { THREADS = 4, ROUNDS = 20000, HANDOFFS = 2000, LONG_MS = 60000 };
 
-TEST(nothing_under_way_is_no_wait)
+TEST(wait_succeeds_only_when_the_group_is_empty)
 {
 	struct ary_wait_group flight;
 
@@ -35,7 +35,7 @@ static void come_and_go(void *context)
 	ary_wait_group_leave(flight);
 }
 
-TEST(last_one_out_ends_the_wait)
+TEST(wait_returns_when_the_last_thread_leaves)
 {
 	struct ary_thread threads[THREADS];
 	struct ary_wait_group flight;
@@ -75,7 +75,7 @@ static void leave_each(void *context)
 }
 
 /* Whoever leaves last must not touch it any more when the wait has ended. */
-TEST(it_may_go_after_the_wait)
+TEST(group_can_be_freed_as_soon_as_the_wait_returns)
 {
 	struct handoff given = {NULL, false};
 	struct ary_thread thread;

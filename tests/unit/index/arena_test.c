@@ -88,7 +88,7 @@ TEST(block_units_hold_the_size_and_waste_little)
 	ary_arena_release(&arena);
 }
 
-TEST(ensured_units_can_be_taken_in_any_sizes)
+TEST(reserved_space_serves_blocks_of_any_size_without_malloc)
 {
 	struct random random = {2};
 
@@ -114,7 +114,7 @@ TEST(ensured_units_can_be_taken_in_any_sizes)
 	}
 }
 
-TEST(ensure_without_memory_changes_nothing)
+TEST(failed_reservation_changes_nothing)
 {
 	struct ary_arena arena;
 
@@ -133,7 +133,7 @@ TEST(ensure_without_memory_changes_nothing)
 	ary_arena_release(&arena);
 }
 
-TEST(larger_free_block_is_cut_before_a_chunk_is_begun)
+TEST(large_free_block_is_split_before_a_new_chunk_is_allocated)
 {
 	enum { LARGE = 60000, SMALL = 64, COUNT = 16 };
 	uint32_t handles[COUNT];

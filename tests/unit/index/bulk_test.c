@@ -181,7 +181,7 @@ static void end(struct pair *pair)
 	compare(pair);
 }
 
-TEST(bulk_and_single_puts_answer_the_same)
+TEST(bulk_load_and_single_puts_build_equivalent_indexes)
 {
 	/* Around what fills one leaf, one inner node, and two. */
 	static const size_t counts[] = {1, 2, 28, 29, 32, 33, 811, 812, 813, 840, 1700, UNIVERSE};
@@ -230,7 +230,7 @@ TEST(bulk_without_keys_leaves_an_empty_index)
 
 /* Each key is the beginning of the next, and ends in the middle or at the end of the sorter's
  * words. */
-TEST(keys_within_keys_are_ordered_by_length)
+TEST(keys_that_are_prefixes_of_each_other_sort_by_length)
 {
 	static uint8_t bytes[3][NESTED * 8];
 	static struct ary_bytes keys[3 * NESTED];
@@ -271,7 +271,7 @@ static size_t write_many_key(unsigned kind, unsigned i, char *out)
 	}
 }
 
-TEST(very_many_keys_are_ordered)
+TEST(large_bulk_load_sorts_its_keys)
 {
 	static char bytes[MANY][MANY_BYTES];
 	static struct ary_bytes keys[MANY];
@@ -297,7 +297,7 @@ TEST(very_many_keys_are_ordered)
 	}
 }
 
-TEST(near_the_limit_a_loaded_index_is_ordered_and_no_larger)
+TEST(bulk_load_near_the_memory_limit_is_no_larger_than_single_puts)
 {
 	static char bytes[MANY][MANY_BYTES];
 	static struct ary_bytes keys[MANY];
@@ -366,7 +366,7 @@ static void put_number(struct ary_index *index, uint64_t number)
 }
 
 /* The gaps are within the limit, but only without the tree. */
-TEST(a_confined_load_closes_gaps_to_make_room_for_the_tree)
+TEST(load_under_a_memory_limit_defragments_to_fit_the_tree)
 {
 	enum { KEYS = 250000, TREE_BYTES = 7 * KEYS, GAP_BYTES = 512 << 10 };
 	struct ary_hash_secret secret = fixed_secret();
@@ -393,7 +393,7 @@ TEST(a_confined_load_closes_gaps_to_make_room_for_the_tree)
 }
 
 /* The tree of so many keys needs more than what is left of the last chunk. */
-TEST(bulk_end_without_memory_says_so)
+TEST(bulk_end_reports_out_of_memory)
 {
 	enum { KEYS = 250000 };
 	struct ary_hash_secret secret = fixed_secret();

@@ -34,7 +34,7 @@ static unsigned fill(struct ary_index *index, int size)
 	return count;
 }
 
-TEST(scattered_short_keys_make_room_for_long_ones)
+TEST(memory_of_deleted_short_keys_is_reused_for_long_keys)
 {
 	const struct ary_hash_secret secret = {0};
 	struct ary_index *index = ary_index_create(&secret);

@@ -69,7 +69,7 @@ static void expect_count(struct model *model, size_t first, size_t end)
 			 expected);
 }
 
-TEST(counts_follow_a_tree_that_grows_and_shrinks)
+TEST(range_counts_stay_exact_while_the_tree_grows_and_shrinks)
 {
 	struct ary_hash_secret secret = fixed_secret();
 	struct model *model = calloc(1, sizeof(*model));

@@ -276,7 +276,7 @@ TEST(keys_are_taken_in_the_order_of_their_expiry)
 }
 
 /* The tree has a shape of its own for each number of blocks, which have 32 timers. */
-TEST(every_shape_of_the_tree_finds_and_counts_the_expired)
+TEST(earliest_timer_and_expired_count_are_right_at_every_queue_size)
 {
 	enum { TIMERS = 70 * 32, PRIME = 2251 };
 	uint64_t earliest = UINT64_MAX, expired = 0;
@@ -322,7 +322,7 @@ TEST(rebase_changes_the_monotonic_expiry_up_to_a_revision)
 	expect_stats();
 }
 
-TEST(largest_expiry_and_size_leave_each_other_whole)
+TEST(maximum_expiry_and_size_do_not_corrupt_each_other)
 {
 	const struct ary_instant latest = {{(UINT64_C(1) << 53) - 1, (UINT64_C(1) << 43) - 1}};
 	const struct ary_entry entries[] = {

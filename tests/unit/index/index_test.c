@@ -169,7 +169,7 @@ TEST(random_operations_match_a_sorted_array)
 	}
 }
 
-TEST(puts_of_many_match_a_sorted_array)
+TEST(batched_puts_match_a_sorted_array)
 {
 	for (uint64_t seed = 7; seed <= 8; seed++) {
 		struct model *model = model_create(seed, UNIVERSE, make_key);
@@ -189,7 +189,7 @@ TEST(puts_of_many_match_a_sorted_array)
 	}
 }
 
-TEST(puts_of_many_without_memory_put_those_before)
+TEST(batched_put_out_of_memory_keeps_the_earlier_entries)
 {
 	struct model *model = model_create(9, UNIVERSE, make_key);
 	size_t refused = 0;
@@ -207,7 +207,7 @@ TEST(puts_of_many_without_memory_put_those_before)
 	model_destroy(model);
 }
 
-TEST(page_from_and_after_start_where_they_say)
+TEST(page_start_is_inclusive_for_from_and_exclusive_for_after)
 {
 	struct model *model = model_create(3, UNIVERSE, make_key);
 

@@ -267,7 +267,7 @@ static void write_steps(struct ary_index *index, struct random *random)
 	}
 }
 
-TEST(readers_beside_a_writer_see_whole_entries)
+TEST(concurrent_readers_never_see_a_torn_entry)
 {
 	struct ary_hash_secret secret = fixed_secret();
 	struct shared shared = {.index = ary_index_create(&secret)};

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: the words of an inner node are always those of its keys, whatever was inserted, removed
- * and built; they lead where the keys lead, and nearly always do without them. */
+/* Promise: the abbreviated keys (`words`) of an inner node match its full keys after any insert,
+ * removal or bulk build. A search by them finds the same child, and rarely needs the full keys. */
 /* Tier: asan */
 #include <stdlib.h>
 
@@ -151,7 +151,7 @@ static void insert_hard_keys(struct grove *grove)
 	}
 }
 
-TEST(words_are_those_of_the_keys_through_growth_and_removal)
+TEST(abbreviated_keys_stay_correct_through_inserts_and_removals)
 {
 	struct grove *grove = plant();
 
@@ -192,7 +192,7 @@ static struct grove *plant_built(void)
 }
 
 /* Removed from both ends, the outer nodes take keys of their neighbours. */
-TEST(words_are_those_of_the_keys_when_neighbours_share)
+TEST(abbreviated_keys_stay_correct_when_siblings_rebalance)
 {
 	struct grove *grove = plant_built();
 
@@ -206,7 +206,7 @@ TEST(words_are_those_of_the_keys_when_neighbours_share)
 	fell(grove);
 }
 
-TEST(words_of_a_tree_that_is_built_are_those_of_its_keys)
+TEST(abbreviated_keys_are_correct_after_a_bulk_build)
 {
 	struct grove *grove = plant_built();
 
@@ -244,7 +244,7 @@ static double share_told(const char *format)
 	return (double)steps.told / steps.taken;
 }
 
-TEST(words_nearly_always_do_without_the_keys)
+TEST(abbreviated_keys_decide_over_95_percent_of_searches)
 {
 	assert_true(share_told("%zu") > 0.95);
 	assert_true(share_told("a/long/prefix/of/all/keys/%zu") > 0.95);
@@ -283,7 +283,7 @@ static void expect_untold(const struct grove *grove, const struct ary_inner *nod
 	assert_int_equal(ary_inner_child_of(&grove->tree, node, key, &shared), child);
 }
 
-TEST(what_words_cannot_tell_the_keys_do)
+TEST(prefix_tie_falls_back_to_full_key_comparison)
 {
 	struct grove *grove = plant();
 	static const char *const keys[] = {"pre/b", "pre/dddde", "pre/f", NULL};
@@ -307,7 +307,7 @@ TEST(what_words_cannot_tell_the_keys_do)
 	fell(grove);
 }
 
-TEST(a_key_that_shares_less_makes_the_words_anew)
+TEST(abbreviated_keys_are_rebuilt_when_the_common_prefix_changes)
 {
 	struct grove *grove = plant();
 	static const char *const keys[] = {"pre/b", "pre/d", NULL};

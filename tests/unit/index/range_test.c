@@ -208,7 +208,7 @@ TEST(random_ranges_match_a_sorted_array)
 
 /* Tries every bound at every position of every leaf, with all keys present. Checks what one step
  * counts, and where the next step must go on. */
-TEST(every_bound_is_exact)
+TEST(range_bounds_are_exact_at_every_leaf_position)
 {
 	struct model *model = model_create(4);
 
@@ -253,7 +253,7 @@ static void expect_nothing(struct ary_index *index, struct ary_bytes from, struc
 	}
 }
 
-TEST(nothing_is_between_bounds_out_of_order)
+TEST(inverted_range_is_empty)
 {
 	struct model *model = model_create(5);
 
@@ -265,7 +265,7 @@ TEST(nothing_is_between_bounds_out_of_order)
 	model_destroy(model);
 }
 
-TEST(an_empty_index_has_no_range)
+TEST(every_range_of_an_empty_index_is_empty)
 {
 	struct ary_hash_secret secret = fixed_secret();
 	struct ary_index *index = ary_index_create(&secret);
@@ -279,7 +279,7 @@ TEST(an_empty_index_has_no_range)
 }
 
 /* A count that goes on in a second step must remember where; without memory it says so. */
-TEST(a_count_without_memory_is_told)
+TEST(range_count_reports_out_of_memory)
 {
 	struct ary_key_range all = {.after = false};
 	struct model *model = model_create(6);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: the memory of an index follows the keys that exist, whichever keys it had before. Moving
- * entries, nodes and timers to that end changes no answer. */
+/* Promise: an index's memory is proportional to its live keys, whichever keys it had before.
+ * Relocating entries, nodes and timers to reclaim memory changes no result. */
 /* Tier: asan */
 #include "index/arena.h"
 #include "index/expiry_queue.h"
@@ -25,7 +25,7 @@ TEST(longer_keys_get_the_memory_of_removed_ones)
 	check_and_expire();
 }
 
-TEST(bulk_load_reclaims_too)
+TEST(bulk_load_reuses_the_memory_of_removed_keys)
 {
 	ary_index_bulk_begin(model->index, 0);
 	change_lengths();
@@ -33,7 +33,7 @@ TEST(bulk_load_reclaims_too)
 	check_and_expire();
 }
 
-TEST(reclaiming_waits_for_memory)
+TEST(reclaim_that_ran_out_of_memory_succeeds_later)
 {
 	fill(0);
 	ary_alloc_fail_at(1, 1);
@@ -45,7 +45,7 @@ TEST(reclaiming_waits_for_memory)
 	model_check(model, model->index);
 }
 
-TEST(nothing_moves_under_a_reservation_or_a_taken_key)
+TEST(reclaim_is_deferred_during_a_reservation_or_a_pending_expiry)
 {
 	struct ary_expired expired;
 
@@ -65,7 +65,7 @@ TEST(nothing_moves_under_a_reservation_or_a_taken_key)
 	expect_small();
 }
 
-TEST(table_and_timers_shrink_with_many_short_keys)
+TEST(hash_table_and_timers_shrink_after_mass_removal)
 {
 	enum { MANY = 250000, STRIDE = 100, SLACK_BYTES = 320 * 1024 };
 	struct ary_expiry_queue *queue = ary_index_expiry_queue(model->index);

@@ -51,7 +51,7 @@ static void read_survivors(void *context)
 	}
 }
 
-TEST(readers_find_the_keys_that_move)
+TEST(readers_find_keys_while_reclaim_relocates_entries)
 {
 	struct reader reader = {.faults = 0};
 

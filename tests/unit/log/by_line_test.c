@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: who wrote a line is read in whatever form it is written, and as fast as other fields if
- * this program wrote it. */
+/* Promise: the author of a record (`by`) is decoded from any JSON form, and on the fast path from
+ * the form that this program writes. */
 /* Tier: asan */
 #include "lib/store/lines.h"
 #include "lib/test.h"
@@ -23,7 +23,7 @@ static bool names(const char *body, const char *name)
 }
 
 /* The JSON library would need memory. */
-TEST(own_lines_take_the_fast_way)
+TEST(author_field_in_canonical_form_is_decoded_without_allocation)
 {
 	assert_true(names(HEAD "\"Set\",\"key\":\"k\",\"type\":\"a/b\",\"prev\":4,\"by\":\"alice\","
 			       "\"batch\":9,\"value\":\"v\"",
@@ -33,7 +33,7 @@ TEST(own_lines_take_the_fast_way)
 	assert_null(scratch.data);
 }
 
-TEST(other_forms_say_the_same)
+TEST(author_field_is_decoded_when_escaped_or_reordered)
 {
 	assert_true(names("{\"seq\":5,\"by\":\"al\\u0069ce\",\"time\":6,\"cmd\":\"Rm\","
 			  "\"key\":\"k\"",

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: every version of base64, UTF-8 validation, JSON escaping and CRC-32C that this processor
- * can run gives the results of the standards, and stays inside its buffers. script/check-codecs
- * runs the same cases on other processors. */
+/* Promise: every implementation of base64, UTF-8 validation, JSON escaping and CRC-32C that this
+ * processor can run gives the results of the standards, and stays inside its buffers.
+ * script/check-codecs runs the same cases on other processors. */
 /* Tier: asan */
 #include "lib/codec/cases.h"
 #include "lib/codec/check.h"
@@ -16,22 +16,22 @@ static int print_versions(void **state)
 
 GROUP(print_versions, NULL);
 
-TEST(versions_agree_at_every_length_and_alignment)
+TEST(implementations_agree_at_every_length_and_alignment)
 {
 	codec_try_lengths();
 }
 
-TEST(versions_agree_on_a_defect_at_every_position)
+TEST(implementations_agree_on_a_defect_at_every_position)
 {
 	codec_try_defects();
 }
 
-TEST(versions_agree_on_every_byte)
+TEST(implementations_agree_on_every_byte)
 {
 	codec_try_bytes();
 }
 
-TEST(versions_agree_on_every_pair_of_bytes)
+TEST(implementations_agree_on_every_pair_of_bytes)
 {
 	codec_try_pairs();
 }
@@ -41,7 +41,7 @@ TEST(checksums_agree_at_every_length)
 	codec_try_checksums();
 }
 
-TEST(versions_agree_on_random_text)
+TEST(implementations_agree_on_random_text)
 {
 	codec_try_random();
 }

@@ -36,7 +36,7 @@ static bool lands_in_target(struct ary_bytes value, size_t target_bytes)
 	return got.value.data == memory;
 }
 
-TEST(only_a_target_of_the_same_size_takes_a_binary_value)
+TEST(binary_value_uses_the_callers_buffer_only_if_sizes_match)
 {
 	uint8_t bytes[VALUE_BYTES_MAX];
 
@@ -51,7 +51,7 @@ TEST(only_a_target_of_the_same_size_takes_a_binary_value)
 	}
 }
 
-TEST(text_is_decoded_as_without_a_target)
+TEST(text_value_does_not_use_the_callers_buffer)
 {
 	assert_false(lands_in_target(ary_bytes_of("Zm9v"), 3));
 	assert_false(lands_in_target(ary_bytes_of("{\"a\":1}"), 7));

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a line is read for exactly what it says, in whatever order and with whatever escapes it
- * says it; whatever is not a line is refused. */
+/* Promise: a record is decoded correctly with any field order and any JSON escapes. A malformed
+ * line is refused. */
 /* Tier: asan */
 #include <inttypes.h>
 #include <stdio.h>
@@ -123,7 +123,7 @@ TEST(unescaped_fields_borrow_from_the_line)
 	release(&r);
 }
 
-TEST(escapes_are_read_as_json_means_them)
+TEST(json_escapes_are_decoded)
 {
 	static const struct {
 		const char *escaped;
@@ -155,7 +155,7 @@ TEST(escapes_are_read_as_json_means_them)
 #define DIGITS16 "0123456789abcdef"
 #define SHA256 "\"sha256\":\"" DIGITS16 DIGITS16 DIGITS16 DIGITS16 "\""
 
-TEST(what_a_set_says_of_its_value_is_read)
+TEST(value_attributes_of_a_set_are_decoded)
 {
 	static const char *const bodies[] = {
 		"{\"seq\":1,\"time\":1,\"cmd\":\"Set\",\"key\":\"k\",\"type\":\"t/t\","
@@ -196,7 +196,7 @@ TEST(what_a_set_says_of_its_value_is_read)
 	release(&r);
 }
 
-TEST(views_in_scratch_stand_together)
+TEST(decoded_fields_share_the_scratch_buffer_without_overlap)
 {
 	struct reading r = {0};
 
@@ -213,7 +213,7 @@ TEST(views_in_scratch_stand_together)
 	release(&r);
 }
 
-TEST(other_forms_of_json_are_read)
+TEST(non_canonical_json_decodes_to_the_same_record)
 {
 	static const char *const bodies[] = {
 		"{\"time\":1,\"key\":\"k\",\"value\":\"v\",\"cmd\":\"Set\",\"seq\":9",
@@ -278,7 +278,7 @@ TEST(unknown_fields_are_ignored)
 	release(&r);
 }
 
-TEST(unknown_commands_are_told_as_such)
+TEST(unknown_commands_decode_as_op_unknown)
 {
 	static const char *const cmds[] = {
 		"Parts", "Batch", "expire", "set", "SET", "Sets", "Se", "", "Set\\\"",
@@ -329,7 +329,7 @@ static void read_shuffled(struct reading *reading, const size_t *order, struct a
 	ary_buf_release(&scratch);
 }
 
-TEST(every_order_of_fields_says_the_same)
+TEST(every_field_order_decodes_to_the_same_record)
 {
 	struct reading r = {0};
 	struct ary_record head;
@@ -359,7 +359,7 @@ TEST(every_order_of_fields_says_the_same)
 	release(&r);
 }
 
-TEST(head_does_not_look_at_the_value)
+TEST(head_only_decode_does_not_validate_the_value)
 {
 	struct ary_buf line = {0};
 	struct ary_buf scratch = {0};
@@ -377,7 +377,7 @@ TEST(head_does_not_look_at_the_value)
 }
 
 /* The reader first takes a value to reach up to the trailer. */
-TEST(fields_behind_a_value_of_any_length_are_read)
+TEST(fields_after_a_value_of_any_length_are_decoded)
 {
 	static const char *const beginnings[] = {"value\":\"", "value\":\"\\\"", "value_b64\":\""};
 	struct reading reading = {0};
@@ -402,7 +402,7 @@ TEST(fields_behind_a_value_of_any_length_are_read)
 }
 
 /* A value that ends in escaped quotes and backslashes is one value; a field behind it counts. */
-TEST(head_sees_fields_behind_the_value)
+TEST(head_only_decode_finds_fields_after_the_value)
 {
 	static const char *const values[] = {"", "a", "\\\"", "\\\\", "\\\"q\\\\\\\""};
 	struct ary_buf line = {0};
@@ -570,7 +570,7 @@ TEST(malformed_lines_are_refused)
 	release(&r);
 }
 
-TEST(no_memory_is_told_from_damage)
+TEST(out_of_memory_is_not_reported_as_corruption)
 {
 	static const char *const bodies[] = {
 		SET "\"key\":\"k\\n\",\"value\":\"v\"",

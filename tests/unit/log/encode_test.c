@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: the writer's bytes are those of FORMAT.md, whatever a key or a value holds comes
- * back as it was, and a write that cannot be made leaves no trace. The checksums in the table were
- * computed by another program. */
+/* Promise: the encoder writes the bytes that FORMAT.md describes. Any key and value round-trip, and
+ * a failed encode leaves the buffer unchanged. The checksums in the table were computed by another
+ * program. */
 /* Tier: asan */
 #include <inttypes.h>
 #include <stdlib.h>
@@ -266,7 +266,7 @@ TEST(lines_are_the_documented_bytes)
 	}
 }
 
-TEST(every_byte_comes_back)
+TEST(every_byte_value_round_trips)
 {
 	uint8_t all[256];
 
@@ -285,7 +285,7 @@ TEST(every_byte_comes_back)
 	assert_set_round_trip((struct ary_bytes){all + 1, 127}, (struct ary_bytes){all + 1, 127});
 }
 
-TEST(random_bytes_come_back)
+TEST(random_bytes_round_trip)
 {
 	uint32_t random = 2026;
 	uint8_t data[400];
@@ -325,7 +325,7 @@ static void assert_value_field(struct ary_bytes value, const char *field, size_t
 	assert_set_round_trip(BYTES("k"), value);
 }
 
-TEST(value_ends_twenty_bytes_before_the_line)
+TEST(value_ends_twenty_bytes_before_the_end_of_the_line)
 {
 	assert_value_field(BYTES(""), ",\"value\":\"", 0);
 	assert_value_field(BYTES("plain"), ",\"value\":\"", 5);
@@ -354,7 +354,7 @@ TEST(value_is_base64_beyond_64_kib)
 	free(text);
 }
 
-TEST(text_is_only_utf8_without_zero)
+TEST(value_with_nul_or_invalid_utf8_is_written_as_base64)
 {
 	assert_value_field(BYTES("\xf0\x9f\x98\x80"), ",\"value\":\"", 4);
 	assert_value_field(BYTES("\xe2\x80\xa8"), ",\"value\":\"", 3);
@@ -367,7 +367,7 @@ TEST(text_is_only_utf8_without_zero)
 }
 
 /* Any bytes as a hash, and any word as a coding; with everything at its largest. */
-TEST(what_is_said_of_a_value_comes_back)
+TEST(value_attributes_round_trip)
 {
 	uint8_t words[ARY_RECORD_TYPE_BYTES_MAX];
 	uint8_t sha256[ARY_RECORD_SHA256_BYTES];
@@ -401,7 +401,7 @@ TEST(what_is_said_of_a_value_comes_back)
 	ary_buf_release(&meta);
 }
 
-TEST(no_memory_leaves_the_buffer)
+TEST(out_of_memory_leaves_the_buffer_unchanged)
 {
 	struct ary_buf buf = {0};
 
@@ -421,7 +421,7 @@ TEST(no_memory_leaves_the_buffer)
 	ary_buf_release(&buf);
 }
 
-TEST(line_that_could_not_be_read_is_not_written)
+TEST(record_over_the_line_limit_is_refused)
 {
 	struct ary_buf buf = {0};
 	size_t size = ARY_RECORD_LINE_BYTES_MAX;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: the environment that fails on demand fails exactly the calls it was told to, and is
- * otherwise the one that it wraps: what tests prove with it is true. */
+/* Promise: the fault-injecting env fails exactly the chosen calls, and otherwise behaves like the
+ * env that it wraps. */
 /* Tier: asan */
 #include <errno.h>
 #include <stdlib.h>
@@ -69,7 +69,7 @@ TEST(only_the_nth_call_fails)
 	assert_int_equal(fault_env_fired(fixture->faults), 1);
 }
 
-TEST(forever_lasts_until_the_reset)
+TEST(permanent_fault_lasts_until_the_reset)
 {
 	struct fixture *fixture = *state;
 
@@ -86,7 +86,7 @@ TEST(forever_lasts_until_the_reset)
 	assert_int_equal(fault_env_fired(fixture->faults), 0);
 }
 
-TEST(name_chooses_the_file)
+TEST(named_fault_hits_only_that_file)
 {
 	struct fixture *fixture = *state;
 	struct ary_file *other;
@@ -106,7 +106,7 @@ TEST(name_chooses_the_file)
 			 ARY_NOT_FOUND);
 }
 
-TEST(short_writes_leave_their_part)
+TEST(short_write_fault_stores_the_partial_bytes)
 {
 	struct fixture *fixture = *state;
 	size_t written = 9;
@@ -123,7 +123,7 @@ TEST(short_writes_leave_their_part)
 	assert_int_equal(size, 2);
 }
 
-TEST(lost_answers_follow_the_deed)
+TEST(fault_after_a_call_reports_failure_but_keeps_the_effect)
 {
 	struct fixture *fixture = *state;
 	struct ary_file *file;

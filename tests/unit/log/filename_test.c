@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: exactly the names that this program writes are its own, and every other one is foreign,
- * however much it looks like one. */
+/* Promise: only the file names that this program writes are recognized. Every other name is
+ * foreign, however similar. */
 /* Tier: asan */
 #include "lib/test.h"
 #include "log/filename.h"
@@ -12,7 +12,7 @@ struct row {
 	uint64_t log;
 };
 
-TEST(parse_knows_own_names)
+TEST(segment_and_temporary_names_are_parsed)
 {
 	static const struct row rows[] = {
 		{"0.log", ARY_FILENAME_SEGMENT, 0},
@@ -30,7 +30,7 @@ TEST(parse_knows_own_names)
 	}
 }
 
-TEST(parse_leaves_other_names_alone)
+TEST(lookalike_names_are_classified_as_foreign)
 {
 	static const char *const names[] = {
 		"",
@@ -74,7 +74,7 @@ TEST(parse_leaves_other_names_alone)
 	}
 }
 
-TEST(write_and_parse_agree)
+TEST(file_names_round_trip)
 {
 	static const uint64_t logs[] = {0, 1, 9, 10, 4294967296, ARY_SEQ_MAX};
 	char name[ARY_FILENAME_BYTES];

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: what is one bit away from a line, or has a byte more or less, is refused. */
+/* Promise: a record with one flipped bit, or with a byte more or less, is refused. */
 /* Tier: asan */
 #include "lib/store/lines.h"
 #include "lib/test.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a file ends behind its last line for who reads it, however many newlines follow; an
- * empty line between others is one. A line that is skipped is not buffered. */
+/* Promise: the line reader ignores newlines after the last line, but returns an empty line between
+ * other lines. A skipped line is not buffered. */
 /* Tier: asan */
 #include <string.h>
 
@@ -73,7 +73,7 @@ static void expect_lines(uint64_t offset, uint64_t end, unsigned count,
 	ary_line_reader_close(&lines);
 }
 
-TEST(newlines_at_the_end_are_nothing)
+TEST(trailing_newlines_yield_no_lines)
 {
 	static const size_t counts[] = {0, 1, 4093, 4094, 4095, 4096, 8190, 8191, 8192, 19000};
 
@@ -88,7 +88,7 @@ TEST(newlines_at_the_end_are_nothing)
 }
 
 /* One of them ends a line that was cut off. */
-TEST(what_comes_before_them_is_a_line)
+TEST(trailing_newline_completes_a_truncated_line)
 {
 	make_file("first\nsec", 0);
 	expect_lines(0, 0, 1, ARY_LINE_CUT);
@@ -98,7 +98,7 @@ TEST(what_comes_before_them_is_a_line)
 	expect_lines(0, 0, 2, ARY_LINE_NONE);
 }
 
-TEST(an_empty_line_between_others_is_one)
+TEST(empty_line_between_lines_counts_as_a_line)
 {
 	make_file("\n\nfirst\n\nsecond", 3);
 	expect_lines(0, 0, 5, ARY_LINE_NONE);
@@ -106,7 +106,7 @@ TEST(an_empty_line_between_others_is_one)
 	expect_lines(0, 17, 6, ARY_LINE_NONE);
 }
 
-TEST(a_long_line_is_skipped_without_buffering_it)
+TEST(a_long_line_is_skipped_without_buffering)
 {
 	enum { LONG_BYTES = FILE_BYTES_MAX - 100 };
 	static char text[FILE_BYTES_MAX];

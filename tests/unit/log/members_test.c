@@ -25,7 +25,7 @@ static void expect_refused(const char *text)
 	assert_memory_equal(&members, &before, sizeof(before));
 }
 
-TEST(members_come_back)
+TEST(member_list_round_trips)
 {
 	struct ary_members members = {.count = ARY_MEMBERS_MAX};
 	struct ary_members back;
@@ -47,7 +47,7 @@ TEST(members_come_back)
 	ary_buf_release(&text);
 }
 
-TEST(the_text_is_the_documented_one)
+TEST(member_list_has_the_documented_format)
 {
 	const struct ary_members members = {.all = {{.id = 17, .address = "a.example:7070"}},
 					    .count = 1};
@@ -71,7 +71,7 @@ TEST(unknown_fields_are_ignored)
 	assert_int_equal(members.all[0].role, ARY_MEMBER_SPARE);
 }
 
-TEST(other_texts_are_refused)
+TEST(malformed_member_lists_are_refused)
 {
 	static const char *const texts[] = {
 		"",
@@ -101,7 +101,7 @@ TEST(other_texts_are_refused)
 		expect_refused(texts[i]);
 }
 
-TEST(too_much_is_refused)
+TEST(overlong_address_or_too_many_members_are_refused)
 {
 	char address[ARY_MEMBER_ADDRESS_BYTES + 1];
 	char text[1000];
@@ -119,7 +119,7 @@ TEST(too_much_is_refused)
 	expect_refused(text);
 }
 
-TEST(missing_memory_is_no_damage)
+TEST(out_of_memory_is_not_reported_as_corruption)
 {
 	const struct ary_bytes text = ary_bytes_of("[" MEMBER("17", "a:1", "voter") "]");
 	struct ary_members members;

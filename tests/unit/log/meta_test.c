@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: whatever the order in which metadata is given, it becomes the same bytes; what is walked
- * through is what was put in; and nothing else passes for it. */
+/* Promise: metadata has one canonical encoding, in any insertion order. Iteration returns the added
+ * members, and no other encoding is valid. */
 /* Tier: asan */
 #include <stdio.h>
 #include <stdlib.h>
@@ -27,7 +27,7 @@ static void add(struct ary_buf *buf, size_t start, const char *name, const char 
 		fail_msg("%s: %s", name, err.text);
 }
 
-TEST(members_stand_in_order_whatever_came_first)
+TEST(members_are_sorted_regardless_of_insertion_order)
 {
 	static const char *const names[] = {"b", "B-c", "a", "!", "z~", "aa"};
 	static const char expected[] =
@@ -49,7 +49,7 @@ TEST(members_stand_in_order_whatever_came_first)
 	}
 }
 
-TEST(what_is_put_in_comes_out)
+TEST(iteration_returns_the_added_members)
 {
 	static const struct {
 		const char *name;
@@ -80,7 +80,7 @@ TEST(what_is_put_in_comes_out)
 }
 
 /* Random members: what is walked through is sorted, without doubles, and all that was taken. */
-TEST(random_members_come_out)
+TEST(random_members_iterate_sorted_and_without_duplicates)
 {
 	static const char letters[] = "abcAB-";
 	uint32_t random = 2028;
@@ -115,7 +115,7 @@ TEST(random_members_come_out)
 	}
 }
 
-TEST(what_no_metadata_can_be_is_refused)
+TEST(invalid_or_duplicate_members_are_refused)
 {
 	static const struct {
 		const char *name;
@@ -147,7 +147,7 @@ TEST(what_no_metadata_can_be_is_refused)
 }
 
 /* To the byte: an object alone, and one more member. */
-TEST(the_limit_is_that_of_the_text)
+TEST(size_limit_applies_to_the_encoded_json)
 {
 	uint8_t text[ARY_META_BYTES_MAX + 1];
 	struct ary_buf buf = {0};
@@ -182,7 +182,7 @@ TEST(the_limit_is_that_of_the_text)
 			 ARY_OK);
 	assert_int_equal(buf.size, ARY_META_BYTES_MAX);
 	assert_true(ary_meta_valid(ary_buf_view(&buf)));
-	/* One byte more is none, however it looks. */
+	/* One byte more is invalid, even if well-formed. */
 	assert_true(ary_buf_append(&buf, BYTES(" ")));
 	memmove(buf.data + 7, buf.data + 6, buf.size - 7);
 	buf.data[6] = 'x';
@@ -190,7 +190,7 @@ TEST(the_limit_is_that_of_the_text)
 	ary_buf_release(&buf);
 }
 
-TEST(only_the_canonical_form_is_one)
+TEST(only_the_canonical_form_is_valid)
 {
 	static const char *const others[] = {
 		"{}",
@@ -246,7 +246,7 @@ TEST(only_the_canonical_form_is_one)
 	}
 }
 
-TEST(memory_that_is_out_is_told)
+TEST(out_of_memory_is_reported)
 {
 	struct ary_buf buf = {0};
 

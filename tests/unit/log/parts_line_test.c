@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: Part lines, and Sets that name them, are read for what they say, in any form of JSON, up
- * to their limits; numbers that no value has are refused. */
+/* Promise: Part records, and the Sets that refer to them, are decoded from any JSON form, up to
+ * their limits. Impossible counts and sizes are refused. */
 /* Tier: asan */
 #include <string.h>
 
@@ -59,7 +59,7 @@ static void release(struct reading *reading)
 }
 
 /* The numbers of a value in parts, and the part itself, at their limits. */
-TEST(parts_are_read_in_any_form)
+TEST(part_fields_are_decoded_in_any_order_up_to_their_limits)
 {
 	static const char *const bodies[] = {
 		"{\"seq\":9,\"time\":1,\"cmd\":\"Set\",\"key\":\"k\",\"parts\":{\"upload\":8,"
@@ -131,7 +131,7 @@ static const char *const malformed[] = {
 	PART "\"upload\":1,\"part\":1,\"value_b64\":\"dg=\"",
 };
 
-TEST(numbers_of_no_value_are_refused)
+TEST(impossible_part_numbers_and_sizes_are_refused)
 {
 	struct reading r = {0};
 

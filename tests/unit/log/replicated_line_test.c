@@ -59,7 +59,7 @@ TEST(a_jump_needs_a_prev_far_below_its_seq)
 	}
 }
 
-TEST(members_lose_their_spaces)
+TEST(members_field_is_decoded_without_whitespace)
 {
 	struct ary_record record = read_line("{\"seq\":3,\"time\":4,\"cmd\":\"Members\","
 					     "\"members\": [ {\"id\" : 7 } ]");
@@ -68,7 +68,7 @@ TEST(members_lose_their_spaces)
 
 /* The decoder accepts the line. The validator refuses the segment, so that the message can say
  * why. */
-TEST(a_later_version_may_say_other_things)
+TEST(unexpected_field_type_in_a_newer_log_header_is_tolerated)
 {
 	struct ary_record record = read_line("{\"seq\":3,\"time\":4,\"cmd\":\"Log\",\"version\":3,"
 					     "\"log\":1,\"durability\":\"always\",\"term\":[]");

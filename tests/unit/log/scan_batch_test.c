@@ -102,7 +102,7 @@ TEST(batch_cut_at_any_byte_is_torn_from_its_first_line)
 	}
 }
 
-TEST(hole_in_a_batch_takes_all_of_it)
+TEST(hole_in_a_batch_discards_the_whole_batch)
 {
 	lines_set(&bytes, 1, -1, "a", "1");
 	size_t first = add(2, 4);
@@ -133,7 +133,7 @@ TEST(line_of_another_write_does_not_complete_a_batch)
 	assert_scan(0, first);
 }
 
-TEST(merge_may_have_a_part_of_a_batch)
+TEST(merged_segment_may_contain_a_partial_batch)
 {
 	lines_sealf(&bytes, "{\"seq\":2,\"time\":1,\"cmd\":\"Base\",\"version\":1,\"log\":1,"
 			    "\"base\":0");
@@ -144,7 +144,7 @@ TEST(merge_may_have_a_part_of_a_batch)
 }
 
 /* The scan reads 256 KiB at a time, and goes back for such a batch. */
-TEST(batch_may_be_longer_than_what_is_read_at_once)
+TEST(batch_longer_than_the_read_buffer_stays_atomic)
 {
 	enum { LINES = 12, VALUE_BYTES = 60000 };
 	struct ary_buf body = {0};

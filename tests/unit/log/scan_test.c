@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a scan visits exactly the lines before the first bad one, calls an unfinished end torn,
- * and calls it damage only when a later line proves that what is bad was durable. */
+/* Promise: a scan visits exactly the lines before the first bad one. The rest is a torn tail,
+ * unless a later line proves that the bad line was durable: then it is damage. */
 /* Tier: asan */
 #include <inttypes.h>
 #include <stdio.h>
@@ -192,7 +192,7 @@ TEST(watermark_is_never_beyond_the_end)
 	assert_int_equal(fixture->report.durable_bytes, fixture->bytes.size);
 }
 
-TEST(last_line_torn_at_every_byte)
+TEST(last_line_cut_at_any_byte_is_a_torn_tail)
 {
 	struct fixture *fixture = *state;
 
@@ -205,7 +205,7 @@ TEST(last_line_torn_at_every_byte)
 		assert_int_equal(fixture->report.seq_last, 1);
 		assert_int_equal(fixture->report.seq_seen, 1);
 	}
-	/* The one without its newline has a right checksum, and still is no line. */
+	/* The one without its newline has a right checksum, and still is not a line. */
 	assert_int_equal(fixture->bytes.data[whole - 2], '}');
 	fixture->bytes.size = whole;
 	assert_scan(fixture, 2, whole);
@@ -246,7 +246,7 @@ TEST(damage_before_a_watermark_is_refused)
 	assert_scan(fixture, 4, fixture->bytes.size);
 }
 
-TEST(watermark_at_the_bad_line_is_torn)
+TEST(bad_line_starting_at_the_watermark_is_a_torn_tail)
 {
 	struct fixture *fixture = *state;
 
@@ -258,7 +258,7 @@ TEST(watermark_at_the_bad_line_is_torn)
 	assert_int_equal(fixture->report.seq_seen, 21);
 }
 
-TEST(damaged_first_line_is_named)
+TEST(damaged_first_line_is_reported_with_offset_and_seq)
 {
 	struct fixture *fixture = *state;
 
@@ -268,7 +268,7 @@ TEST(damaged_first_line_is_named)
 	assert_damage(fixture, 0, 0, "1.log: damaged at offset 0, before seq 2");
 }
 
-TEST(lost_newline_takes_both_lines)
+TEST(lost_newline_invalidates_both_lines)
 {
 	struct fixture *fixture = *state;
 
@@ -282,7 +282,7 @@ TEST(lost_newline_takes_both_lines)
 	assert_damage(fixture, 1, bad, "after seq 1 and before seq 3");
 }
 
-TEST(hole_up_to_the_only_witness_is_damage)
+TEST(hole_is_damage_if_the_next_line_proves_durability)
 {
 	struct fixture *fixture = *state;
 
@@ -301,7 +301,7 @@ TEST(hole_up_to_the_only_witness_is_damage)
 	assert_int_equal(fixture->report.seq_seen, 1);
 }
 
-TEST(seq_that_does_not_rise_is_bad)
+TEST(non_increasing_seq_makes_a_line_invalid)
 {
 	static const uint64_t seqs[] = {7, 8};
 	struct fixture *fixture = *state;
@@ -317,7 +317,7 @@ TEST(seq_that_does_not_rise_is_bad)
 	}
 }
 
-TEST(seq_must_be_above_the_file_before)
+TEST(first_seq_must_exceed_the_last_seq_of_the_previous_file)
 {
 	struct fixture *fixture = *state;
 
@@ -348,7 +348,7 @@ static void assert_from(struct fixture *fixture, size_t skipped, enum ary_status
 	assert_in_range(fixture->report.durable_bytes, skipped, end);
 }
 
-TEST(start_leaves_out_what_is_before_it)
+TEST(scan_from_an_offset_skips_earlier_lines)
 {
 	struct fixture *fixture = *state;
 
@@ -366,11 +366,11 @@ TEST(start_leaves_out_what_is_before_it)
 	assert_int_equal(scan_from(fixture, (struct ary_scan_start){torn + 1, 7, 0}), ARY_IO);
 }
 
-TEST(damage_behind_a_start_needs_a_witness)
+TEST(bad_line_after_the_start_offset_is_damage_only_if_proven_durable)
 {
 	struct fixture *fixture = *state;
 
-	/* A line that is none, and one whose seq does not rise. */
+	/* A malformed line, and one whose seq does not rise. */
 	for (uint64_t seq = 6; seq <= 8; seq++) {
 		fixture->bytes.size = 0;
 		size_t start = (add(fixture, 7, -1), add(fixture, seq, -1));
@@ -419,7 +419,7 @@ TEST(zero_filled_tail_is_torn)
 	}
 }
 
-TEST(garbage_without_end_needs_bounded_memory)
+TEST(huge_garbage_line_is_scanned_in_bounded_memory)
 {
 	struct fixture *fixture = *state;
 	uint64_t far = UINT64_C(1) << 28;
@@ -470,7 +470,7 @@ static void add_long(struct fixture *fixture, uint64_t seq, size_t line_bytes)
 	ary_buf_release(&body);
 }
 
-TEST(lines_of_all_lengths_cross_the_buffer)
+TEST(lines_longer_than_the_read_buffer_are_scanned)
 {
 	/* A quarter of a MiB is read at once. */
 	static const size_t sizes[] = {(1 << 18) - 1, 1 << 18, (1 << 18) + 1,
@@ -501,7 +501,7 @@ TEST(line_over_the_limit_is_bad)
 	assert_damage(fixture, 1, bad, "after seq 1 and before seq 3: the line is too long");
 }
 
-TEST(visitor_ends_the_scan)
+TEST(visitor_error_ends_the_scan_and_is_returned)
 {
 	struct fixture *fixture = *state;
 
@@ -522,7 +522,7 @@ TEST(visitor_ends_the_scan)
 	assert_int_equal(ary_file_close(file, NULL), ARY_OK);
 }
 
-TEST(failed_reads_are_told)
+TEST(failed_reads_are_reported_as_io_errors)
 {
 	struct fixture *fixture = *state;
 
@@ -547,7 +547,7 @@ TEST(failed_reads_are_told)
 	assert_non_null(strstr(fixture->error.text, "shorter"));
 }
 
-TEST(no_memory_is_told_from_damage)
+TEST(out_of_memory_is_not_reported_as_corruption)
 {
 	struct fixture *fixture = *state;
 	unsigned long nth = 1;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a write that is refused leaves the file as it was, on disk too; and once nobody can know
- * what is on disk, the segment says so and writes no more. */
+/* Promise: a refused append leaves the file unchanged, on disk too. Once the state on disk is
+ * unknown, the segment reports that and refuses further writes. */
 /* Tier: tsan */
 #include <errno.h>
 #include <stdlib.h>
@@ -121,7 +121,7 @@ TEST(read_beyond_the_end_is_corrupt)
 	assert_int_equal(status, ARY_NO_MEMORY);
 }
 
-TEST(names_and_numbers_are_kept)
+TEST(create_and_open_use_the_file_named_by_the_segment_number)
 {
 	struct fixture *fixture = *state;
 	struct ary_segment *other;
@@ -174,7 +174,7 @@ TEST(last_reference_closes_the_file)
 	ary_buf_release(&line);
 }
 
-TEST(appends_overwrite_newlines)
+TEST(appends_overwrite_the_preallocated_newlines)
 {
 	struct fixture *fixture = *state;
 
@@ -197,7 +197,7 @@ TEST(appends_overwrite_newlines)
 	assert_int_equal(fault_env_calls(fixture->faults, FAULT_KINDS), 0);
 }
 
-TEST(no_room_ahead_is_no_failure)
+TEST(failed_preallocation_does_not_fail_appends)
 {
 	struct fixture *fixture = *state;
 
@@ -220,7 +220,7 @@ TEST(no_room_ahead_is_no_failure)
 	assert_int_equal(ary_segment_sync(fixture->segment, NULL), ARY_OK);
 }
 
-TEST(refused_append_leaves_nothing)
+TEST(failed_append_is_truncated_and_synced)
 {
 	struct fixture *fixture = *state;
 	struct ary_error error;
@@ -338,7 +338,7 @@ static void read_along(void *context)
 	ary_segment_unref(segment);
 }
 
-TEST(readers_go_along_with_the_writer)
+TEST(reads_are_correct_during_concurrent_appends)
 {
 	struct fixture *fixture = *state;
 	struct ary_thread readers[2];
@@ -360,7 +360,7 @@ TEST(readers_go_along_with_the_writer)
 	assert_int_equal(fault_env_calls(fixture->faults, FAULT_FILE_CLOSE), 1);
 }
 
-TEST(repair_writes_back_and_cuts)
+TEST(repair_rewrites_the_tail_and_truncates_torn_bytes)
 {
 	struct fixture *fixture = *state;
 
@@ -378,7 +378,7 @@ TEST(repair_writes_back_and_cuts)
 	assert_contents(fixture, "3.log", BYTES("first\nsecond\nthird\n"));
 }
 
-TEST(repair_works_in_chunks)
+TEST(repair_rewrites_a_long_tail_in_chunks)
 {
 	struct fixture *fixture = *state;
 	struct ary_buf bytes = {0};
@@ -398,7 +398,7 @@ TEST(repair_works_in_chunks)
 	ary_buf_release(&back);
 }
 
-TEST(failed_repair_is_told)
+TEST(failed_repair_returns_its_error)
 {
 	static const struct {
 		enum fault_kind kind;

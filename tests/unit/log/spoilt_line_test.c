@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a line that ends too early, or has another character somewhere, means the same to both
- * readers: the quick one, which expects the form in which lines are written, and the JSON library.
- * Each such line has the right checksum, so that the readers have to look at what it says. */
+/* Promise: the fast decoder and the JSON library agree on a line that is truncated or has one
+ * changed character. Each such line gets a valid checksum, so that the decoders must parse it. */
 /* Tier: asan */
 #include <stdlib.h>
 #include <string.h>
@@ -78,7 +77,7 @@ static bool read_both(struct ary_bytes body)
 	return status == ARY_OK;
 }
 
-TEST(lines_that_end_too_early)
+TEST(both_decoders_agree_on_truncated_lines)
 {
 	for (size_t i = 0; i < sizeof(bodies) / sizeof(bodies[0]); i++) {
 		struct ary_bytes body = ary_bytes_of(bodies[i]);
@@ -90,7 +89,7 @@ TEST(lines_that_end_too_early)
 	}
 }
 
-TEST(lines_with_another_character)
+TEST(both_decoders_agree_on_lines_with_one_changed_character)
 {
 	static const char others[] = "\"\\09,}x";
 

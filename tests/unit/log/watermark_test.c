@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: WATERMARK is read for what was written into it; whatever is not a watermark, be it one
- * bit away from one, is none. */
+/* Promise: the WATERMARK file round-trips. A malformed one is refused, even if only one bit
+ * differs. */
 /* Tier: asan */
 #include <stdio.h>
 #include <string.h>
@@ -26,7 +26,7 @@ static void assert_same(const struct ary_watermark *a, const struct ary_watermar
 }
 
 /* FORMAT.md shows this file. */
-TEST(file_is_as_described)
+TEST(file_has_the_documented_bytes)
 {
 	static const char line[] = "{\"seq\":17,\"time\":1763796000123,\"cmd\":\"Watermark\","
 				   "\"log\":3,\"durable\":4096,\"crc\":\"30bfafef\"}\n";
@@ -39,7 +39,7 @@ TEST(file_is_as_described)
 	assert_int_equal(file[sizeof(file) - 1], '\n');
 }
 
-TEST(what_was_written_is_read)
+TEST(watermark_round_trips)
 {
 	static const struct ary_watermark marks[] = {
 		{.seq = 1, .log = 0, .durable_bytes = 1},
@@ -59,7 +59,7 @@ TEST(what_was_written_is_read)
 	}
 }
 
-TEST(clock_out_of_range_makes_a_line_that_can_be_read)
+TEST(out_of_range_time_is_clamped)
 {
 	struct ary_watermark mark = example;
 	uint8_t file[ARY_WATERMARK_BYTES];
@@ -73,7 +73,7 @@ TEST(clock_out_of_range_makes_a_line_that_can_be_read)
 }
 
 /* A flipped bit is seen, or lies behind the line, where it says nothing. */
-TEST(each_flipped_bit_is_seen)
+TEST(each_flipped_bit_in_the_line_is_detected)
 {
 	uint8_t file[ARY_WATERMARK_BYTES];
 	struct ary_watermark read;
@@ -96,7 +96,7 @@ TEST(each_flipped_bit_is_seen)
 	}
 }
 
-TEST(each_shorter_line_is_none)
+TEST(each_truncated_line_is_refused)
 {
 	uint8_t file[ARY_WATERMARK_BYTES];
 	struct ary_watermark read;
@@ -130,7 +130,7 @@ TEST(unknown_fields_and_another_order_are_read)
 	assert_same(&read, &example);
 }
 
-TEST(what_is_no_watermark_is_refused)
+TEST(malformed_watermark_is_refused)
 {
 	static const char two_to_53[] = "{\"seq\":1,\"time\":1,\"cmd\":\"Watermark\",\"log\":0,"
 					"\"durable\":9007199254740992";

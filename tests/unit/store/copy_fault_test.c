@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: if memory runs out, or a call fails, while a damaged store is salvaged or changes come
- * in, the error says so. The damaged store stays as it is, and the same can be done again. If
- * SNAPSHOT cannot be written or used for such a reason, nothing is lost. */
+/* Promise: a salvage or an import reports a failed allocation or I/O call, and can be retried. The
+ * damaged store stays unchanged. If such a failure prevents writing or loading SNAPSHOT, no data is
+ * lost. */
 /* Tier: tsan */
 #include <unistd.h>
 
@@ -105,12 +105,12 @@ static void salvage_with(struct store_test *test, bool by_memory, enum ary_statu
 	assert_true(tries * step > TRIES_MIN);
 }
 
-TEST(salvage_without_memory)
+TEST(salvage_reports_out_of_memory_and_can_be_retried)
 {
 	salvage_with(*state, true, ARY_NO_MEMORY);
 }
 
-TEST(salvage_on_a_failing_disk)
+TEST(salvage_reports_io_errors_and_can_be_retried)
 {
 	salvage_with(*state, false, ARY_IO);
 }
@@ -165,7 +165,7 @@ static void expect_lines(struct store_test *test)
 	ary_value_release(&value);
 }
 
-TEST(changes_come_in_without_memory)
+TEST(import_reports_out_of_memory_and_can_be_retried)
 {
 	struct store_test *test = *state;
 	unsigned long nth = 0;
@@ -196,7 +196,7 @@ static void expect_all(struct store_test *test)
 	large_expect(test->store, "large", 1, 3 * PART_BYTES + 1);
 }
 
-TEST(snapshot_without_memory)
+TEST(out_of_memory_in_hint_file_write_or_load_loses_no_data)
 {
 	struct store_test *test = *state;
 	unsigned long nth = 0;

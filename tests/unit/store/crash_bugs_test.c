@@ -30,7 +30,7 @@ static uint64_t find(crash_bug bug, uint64_t seed, struct crash_stats *stats,
 	return 0;
 }
 
-TEST(each_bug_is_found)
+TEST(crash_test_finds_each_injected_bug)
 {
 	uint64_t seed = number_from("ARYAVARTH_SEED", (uint64_t)time(NULL) * 1000000);
 	size_t count;

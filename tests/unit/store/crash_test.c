@@ -56,7 +56,7 @@ TEST(power_failure_at_any_call_loses_nothing_acknowledged)
 }
 
 /* In this script another thread of the store writes while a call's states are checked. */
-TEST(disk_stands_still_while_its_states_are_checked)
+TEST(crash_checker_tolerates_writes_from_another_thread)
 {
 	struct crash_stats stats = {.scripts = 0};
 	char why[ORACLE_WHY_BYTES];

@@ -377,7 +377,7 @@ static void fail_all(struct fault fault)
 	}
 }
 
-TEST(script_makes_every_call_of_the_seam)
+TEST(workload_reaches_every_injectable_env_call)
 {
 	bool seen[FAULT_OPERATIONS] = {false};
 
@@ -430,7 +430,7 @@ TEST(short_call_loses_nothing)
 }
 
 /* The call is made, and its success is not told. */
-TEST(change_whose_answer_is_lost_loses_nothing)
+TEST(call_that_succeeds_but_reports_failure_loses_nothing)
 {
 	static const enum fault_kind changes[] = {FAULT_DIR_SYNC,      FAULT_DIR_RENAME,
 						  FAULT_DIR_UNLINK,    FAULT_FILE_CREATE,
@@ -449,7 +449,7 @@ TEST(change_whose_answer_is_lost_loses_nothing)
 }
 
 /* The write is cut back, and the cut fails. */
-TEST(failed_cut_loses_nothing)
+TEST(failed_rollback_truncation_loses_nothing)
 {
 	start = EMPTY;
 	failing_status = ARY_NO_SPACE;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: memory that runs out at any point is told as that, never as damage, and costs no data. A
- * store with several segments, a line longer than what is read at once, lines that only the JSON
- * library can read, and a torn tail, is opened, verified, read, written to, compacted and closed,
- * each time with another try to allocate failing, the JSON library's own among them. */
+/* Promise: a failed allocation at any point is reported as out of memory, never as damage, and
+ * loses no data. A store with several segments, a line longer than what is read at once, lines that
+ * only the JSON library can read, and a torn tail, is opened, verified, read, written to, compacted
+ * and closed, each time with another allocation failing, the JSON library's own among them. */
 /* Tier: tsan_soak */
 #include <stdio.h>
 #include <stdlib.h>
@@ -231,12 +231,12 @@ static void run_out_everywhere(bool forever, unsigned long step)
 	assert_in_range(nth, TRIES_MIN, TRIES_MAX);
 }
 
-TEST(memory_that_runs_out_once_costs_no_data)
+TEST(one_failed_allocation_loses_no_data)
 {
 	run_out_everywhere(false, one_in());
 }
 
-TEST(memory_that_is_out_for_ever_costs_no_data)
+TEST(permanent_allocation_failure_loses_no_data)
 {
 	/* Most of what follows fails at once, and in the same way. */
 	run_out_everywhere(true, 7UL * one_in());

@@ -27,7 +27,7 @@ static void fail_for_ever(struct store_test *test, enum fault_kind kind, unsigne
 		(struct fault){.kind = kind, .nth = nth, .forever = true, .os_errno = os_errno});
 }
 
-TEST(directories_need_no_sync_where_there_is_none)
+TEST(store_works_without_directory_fsync_support)
 {
 	struct store_test *test = *state;
 
@@ -80,7 +80,7 @@ static void read_where_denied(struct store_test *test, enum fault_kind kind, uns
 	expect_untouched(test, sum);
 }
 
-TEST(readers_need_nothing_to_be_writable)
+TEST(read_only_open_needs_no_write_permission)
 {
 	static const int denials[] = {EROFS, EACCES, EPERM};
 	struct store_test *test = *state;
@@ -97,7 +97,7 @@ TEST(readers_need_nothing_to_be_writable)
 	assert_false(file_exists(test->path, "../LOCK"));
 }
 
-TEST(readers_leave_a_snapshot)
+TEST(read_only_open_deletes_no_hint_file)
 {
 	struct store_test *test = *state;
 
@@ -113,7 +113,7 @@ TEST(readers_leave_a_snapshot)
 	assert_true(file_exists(test->path, "SNAPSHOT.tmp"));
 }
 
-TEST(reader_that_may_not_write_is_kept_out_by_who_may)
+TEST(read_only_open_is_locked_out_by_a_writer)
 {
 	struct store_test *test = *state;
 	struct ary_store *second = NULL;
@@ -128,7 +128,7 @@ TEST(reader_that_may_not_write_is_kept_out_by_who_may)
 }
 
 /* A lease for reading ends when somebody opens the file for writing. */
-TEST(sealed_logs_are_opened_for_reading)
+TEST(sealed_segments_are_opened_read_only)
 {
 	struct store_test *test = *state;
 	char path[TMPDIR_PATH_BYTES + 16];
@@ -150,7 +150,7 @@ TEST(sealed_logs_are_opened_for_reading)
 	close(fd);
 }
 
-TEST(space_that_is_counted_late_is_not_relied_on)
+TEST(reserve_holds_when_free_space_is_reported_late)
 {
 	static char value[100001];
 	struct store_test *test = *state;
@@ -174,7 +174,7 @@ TEST(space_that_is_counted_late_is_not_relied_on)
 }
 
 /* The last exact count was taken when the disk was nearly full. */
-TEST(space_that_was_freed_is_used)
+TEST(writes_resume_after_space_is_freed)
 {
 	static char value[400001];
 	struct store_test *test = *state;

@@ -33,7 +33,7 @@ static bool log_has(const char *name, const char *text)
 	return found;
 }
 
-TEST(a01_tombstone_goes_to_the_active_log)
+TEST(a01_tombstone_goes_to_the_active_segment)
 {
 	store_test_open(&store);
 	store_test_set(&store, "key", "value");
@@ -84,7 +84,7 @@ static void note_call(void *context, enum fault_kind kind, const char *name)
 		calls[count] = 'u';
 }
 
-TEST(a03_merge_is_durable_before_originals_go)
+TEST(a03_merge_is_durable_before_its_inputs_are_deleted)
 {
 	/* Its file would come before the merge. */
 	store.options.history_ms = 0;
@@ -137,7 +137,7 @@ TEST(a04_compaction_can_be_tried_again_after_a_full_disk)
 	store_test_expect_filled(&store, 12);
 }
 
-TEST(a05_failed_removal_loses_no_later_write)
+TEST(a05_failed_unlink_loses_no_later_write)
 {
 	store_test_open(&store);
 	store_test_fill(&store, 12);
@@ -153,7 +153,7 @@ TEST(a05_failed_removal_loses_no_later_write)
 }
 
 /* Whatever subset of the old segments a crash kept. */
-TEST(a06_any_subset_of_old_logs_is_harmless)
+TEST(a06_any_subset_of_leftover_segments_is_harmless)
 {
 	char name[16];
 	struct ary_buf old[3];
@@ -212,7 +212,7 @@ TEST(a08_write_after_a_torn_one_is_whole)
 	store_test_expect(&store, "c", "3");
 }
 
-TEST(a09_line_without_its_newline_is_no_line)
+TEST(a09_line_without_its_newline_is_discarded)
 {
 	store_test_open(&store);
 	store_test_set(&store, "a", "1");
@@ -288,7 +288,7 @@ static void expect_open_fails(enum fault_kind kind, const char *name)
 	fault_env_reset(store.faults);
 }
 
-TEST(a12_unreadable_directory_is_no_empty_store)
+TEST(a12_unreadable_directory_fails_the_open)
 {
 	store_test_open(&store);
 	store_test_set(&store, "a", "1");
@@ -314,7 +314,7 @@ TEST(a13_second_opening_is_refused)
 }
 
 /* A line that changed under a running store is not served. */
-TEST(a14_wrong_bytes_are_never_a_value)
+TEST(a14_corrupt_record_is_never_served)
 {
 	struct ary_value got;
 	struct ary_error err;
@@ -341,7 +341,7 @@ TEST(a14_wrong_bytes_are_never_a_value)
 	store_test_expect(&store, "b", "2222");
 }
 
-TEST(a15_stray_names_are_no_logs)
+TEST(a15_stray_files_are_not_taken_for_segments)
 {
 	store_test_open(&store);
 	store_test_set(&store, "a", "1");
@@ -357,7 +357,7 @@ TEST(a15_stray_names_are_no_logs)
 	assert_int_equal(store_count(store.path), 3);
 }
 
-TEST(a16_removal_that_was_not_written_is_not_ok)
+TEST(a16_failed_tombstone_write_fails_the_delete)
 {
 	store_test_open(&store);
 	store_test_set(&store, "a", "1");
@@ -446,7 +446,7 @@ TEST(b09_overwritten_values_are_stale)
 	assert_int_equal(store_test_stats(&store).stale_bytes, stale_bytes);
 }
 
-TEST(b10_removal_makes_both_its_lines_stale)
+TEST(b10_delete_makes_the_value_and_the_tombstone_stale)
 {
 	store.options.rotate_bytes = 1 << 20;
 	store.options.tombstone_ms = 0; /* else followers need the second one */

@@ -11,7 +11,7 @@
 #define MIB (UINT64_C(1) << 20)
 #define ANY (UINT64_MAX / MIB)
 
-TEST(budgets_are_those_of_the_table)
+TEST(budgets_match_the_expected_values_for_each_memory_limit)
 {
 	/* Sizes are in MiB, rounded down. */
 	static const struct {

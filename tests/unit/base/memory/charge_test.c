@@ -8,7 +8,7 @@
 
 #define MIB (UINT64_C(1) << 20)
 
-TEST(the_overdraft_holds_to_the_byte)
+TEST(overdraft_limit_is_exact_to_the_byte)
 {
 	static const struct {
 		uint64_t max, others, body, most;
@@ -36,7 +36,7 @@ TEST(the_overdraft_holds_to_the_byte)
 	}
 }
 
-TEST(a_small_request_passes_a_full_cap)
+TEST(small_request_is_admitted_when_the_budget_is_full)
 {
 	struct ary_budget budget;
 	struct ary_charge charge = {.budget = &budget};

@@ -61,7 +61,7 @@ static int teardown(void **state)
 
 EACH(setup, teardown);
 
-TEST(without_groups_the_host_counts)
+TEST(host_limits_apply_without_cgroups)
 {
 	EXPECT(4000, 0, UINT64_MAX);
 	put("proc/sys/vm/swappiness", "60\n");

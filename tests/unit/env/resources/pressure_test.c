@@ -61,7 +61,7 @@ static bool is_granted(uint64_t bytes, enum ary_claim_timeout timeout)
 	return true;
 }
 
-TEST(claims_fill_the_room_and_the_freed_heap_to_the_byte)
+TEST(claims_are_granted_exactly_up_to_free_plus_reclaimable_memory)
 {
 	room_bytes = 4 * MIB;
 	freed_bytes = MIB;
@@ -89,7 +89,7 @@ TEST(a_waiting_claim_goes_first_or_times_out)
 	assert_true(is_granted(3 * MIB, ARY_CLAIM_AT_ONCE));
 }
 
-TEST(nothing_is_refused_without_a_cap_of_the_bodies)
+TEST(claims_always_succeed_if_request_bodies_are_uncapped)
 {
 	ary_memory_set_limit(64 * MIB, 1U << ARY_MEMORY_BODIES);
 	assert_true(is_granted(MIB, ARY_CLAIM_AT_ONCE));
@@ -97,7 +97,7 @@ TEST(nothing_is_refused_without_a_cap_of_the_bodies)
 	assert_true(is_granted(MIB, ARY_CLAIM_AT_ONCE));
 }
 
-TEST(above_the_ceiling_only_small_requests_are_charged)
+TEST(above_the_ceiling_only_small_requests_are_admitted)
 {
 	struct ary_budget budget;
 	struct ary_charge charge = {.budget = &budget};
@@ -136,7 +136,7 @@ static uint8_t *in_guarded_thread(uint8_t *block, size_t size)
 	return resize.block;
 }
 
-TEST(a_guarded_thread_claims_the_growth_of_a_large_block)
+TEST(large_allocation_without_room_fails_only_in_a_guarded_thread)
 {
 	uint8_t *block = in_guarded_thread(NULL, ARY_PRESSURE_BLOCK_BYTES);
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: what a compaction drops is in the archive (the folder `history`), until it is too old or
- * has too many bytes. The store always knows since when it has every change, whatever happens to
- * that folder. After a full compaction nothing is left of values that were removed. */
+/* Promise: the records that a compaction drops stay in the archive (the folder `history`), up to
+ * its age and size limits. The store's history horizon is always correct, whatever happens to that
+ * folder. A full compaction leaves no trace of deleted values. */
 /* Tier: tsan */
 #include <errno.h>
 #include <stdio.h>
@@ -116,7 +116,7 @@ static void remove_file(struct store_test *test, const char *name)
 
 /* ---- What is kept ---- */
 
-TEST(dropped_lines_are_kept_byte_for_byte)
+TEST(records_dropped_by_compaction_are_archived_byte_for_byte)
 {
 	struct store_test *test = *state;
 
@@ -143,7 +143,7 @@ TEST(dropped_lines_are_kept_byte_for_byte)
 	store_history_release(&before);
 }
 
-TEST(each_removal_is_kept)
+TEST(repeated_deletes_of_one_key_all_stay_in_history)
 {
 	struct store_test *test = *state;
 	uint64_t seqs[20];
@@ -174,7 +174,7 @@ static uint64_t find_expiry(struct store_test *test)
 	return seq;
 }
 
-TEST(an_expiry_is_kept)
+TEST(expire_record_stays_in_history_after_compaction)
 {
 	struct store_test *test = *state;
 	uint64_t seq;
@@ -192,7 +192,7 @@ TEST(an_expiry_is_kept)
 
 /* ---- What goes ---- */
 
-TEST(after_a_full_compaction_no_file_has_the_value)
+TEST(full_compaction_erases_a_deleted_value_from_every_file)
 {
 	struct store_test *test = *state;
 
@@ -222,7 +222,7 @@ TEST(after_a_full_compaction_no_file_has_the_value)
 	store_test_expect(test, "stays", "for ever");
 }
 
-TEST(files_go_when_they_are_too_old)
+TEST(files_older_than_the_retention_are_deleted)
 {
 	struct store_test *test = *state;
 	char names[3][ARY_FILENAME_BYTES];
@@ -251,7 +251,7 @@ TEST(files_go_when_they_are_too_old)
 }
 
 /* What people want back may have been written years ago. */
-TEST(the_age_of_a_value_does_not_count)
+TEST(retention_does_not_count_from_the_write_time_of_a_value)
 {
 	struct store_test *test = *state;
 
@@ -263,7 +263,7 @@ TEST(the_age_of_a_value_does_not_count)
 	expect_since(test, 0, gone);
 }
 
-TEST(the_oldest_file_goes_when_there_are_too_many_bytes)
+TEST(oldest_files_are_deleted_above_the_size_limit)
 {
 	struct store_test *test = *state;
 	uint64_t seqs[4];
@@ -287,7 +287,7 @@ TEST(the_oldest_file_goes_when_there_are_too_many_bytes)
 }
 
 /* The folder may be as large as the store was, and not only as large as what is left of it. */
-TEST(a_store_of_which_all_was_removed_can_be_had_back)
+TEST(history_survives_the_deletion_of_every_key)
 {
 	struct store_test *test = *state;
 	char key[16];
@@ -313,7 +313,7 @@ TEST(a_store_of_which_all_was_removed_can_be_had_back)
 }
 
 /* The writes after an accident have a tenth of the file system, however large the store was. */
-TEST(an_accident_stays_undoable_while_writes_go_on)
+TEST(later_writes_get_a_margin_before_a_mass_delete_leaves_history)
 {
 	enum { MARGIN_BYTES = 20000 };
 	struct store_test *test = *state;
@@ -339,7 +339,7 @@ TEST(an_accident_stays_undoable_while_writes_go_on)
 	assert_true(store_test_stats(test).history_early_drops > 0);
 }
 
-TEST(none_is_kept_if_nobody_wants_it)
+TEST(zero_retention_archives_nothing)
 {
 	struct store_test *test = *state;
 
@@ -390,7 +390,7 @@ TEST(a_full_disk_is_compacted_without_history)
 }
 
 /* If a quota is full, the free space of the disk does not show it. */
-TEST(the_oldest_file_yields_to_a_write_beyond_a_quota)
+TEST(enospc_on_a_write_deletes_the_oldest_archive_file)
 {
 	struct store_test *test = *state;
 	uint64_t gone = 0;
@@ -409,7 +409,7 @@ TEST(the_oldest_file_yields_to_a_write_beyond_a_quota)
 
 /* Without a write in between, a second merge may name its file after the seq up to which the first
  * one lost its lines. */
-TEST(a_file_that_is_lost_already_goes)
+TEST(trim_deletes_a_file_at_the_history_horizon)
 {
 	struct store_test *test = *state;
 	char names[1][ARY_FILENAME_BYTES];
@@ -427,7 +427,7 @@ TEST(a_file_that_is_lost_already_goes)
 }
 
 /* Whoever removes files, of any number, gets no wrong answer. */
-TEST(files_that_are_missing_are_noticed)
+TEST(missing_file_advances_the_history_horizon)
 {
 	struct store_test *test = *state;
 	char names[4][ARY_FILENAME_BYTES];
@@ -459,7 +459,7 @@ TEST(files_that_are_missing_are_noticed)
 }
 
 /* A file that was cut off has lost its Seal. */
-TEST(damaged_files_do_not_count)
+TEST(truncated_file_advances_the_history_horizon)
 {
 	struct store_test *test = *state;
 	char names[2][ARY_FILENAME_BYTES];
@@ -505,7 +505,7 @@ static void forget_fields(struct store_test *test, const char *name, const char 
 }
 
 /* Such a merge has dropped lines, and does not say which. */
-TEST(a_merge_by_an_earlier_version_is_noticed)
+TEST(merge_by_an_older_release_advances_the_history_horizon)
 {
 	struct store_test *test = *state;
 
@@ -536,7 +536,7 @@ TEST(a_merge_by_an_earlier_version_is_noticed)
 }
 
 /* It need not be the merge with the highest number. */
-TEST(an_earlier_version_may_have_merged_another_log)
+TEST(merge_of_a_low_segment_by_an_older_release_advances_the_horizon)
 {
 	struct store_test *test = *state;
 

@@ -147,7 +147,7 @@ static void write_old_seal(struct store_test *test, const struct story *story)
 }
 
 /* Also the Seal, and both while the store is open and before an open. */
-TEST(each_line_may_be_gone)
+TEST(file_lacking_any_one_line_counts_as_missing)
 {
 	struct store_test *test = *state;
 
@@ -161,7 +161,7 @@ TEST(each_line_may_be_gone)
 	}
 }
 
-TEST(all_lines_may_be_gone)
+TEST(file_lacking_all_records_counts_as_missing)
 {
 	struct store_test *test = *state;
 	struct story story = tell_story(test);
@@ -172,7 +172,7 @@ TEST(all_lines_may_be_gone)
 	expect_missing(test, &story);
 }
 
-TEST(each_line_may_be_damaged)
+TEST(file_with_any_damaged_line_counts_as_missing)
 {
 	struct store_test *test = *state;
 
@@ -184,7 +184,7 @@ TEST(each_line_may_be_damaged)
 	}
 }
 
-TEST(a_file_of_an_earlier_version_is_counted)
+TEST(missing_line_is_detected_in_a_file_of_an_older_release)
 {
 	struct store_test *test = *state;
 	struct story story = tell_story(test);
@@ -235,7 +235,7 @@ static size_t build_tables(struct ary_store *store)
 }
 
 /* With a table, a reader goes straight to the damaged line. */
-TEST(later_versions_are_listed)
+TEST(versions_after_a_damaged_file_are_still_listed)
 {
 	struct store_test *test = *state;
 
@@ -259,7 +259,7 @@ TEST(later_versions_are_listed)
 	}
 }
 
-TEST(a_damaged_file_gets_no_table)
+TEST(key_index_build_marks_a_damaged_file_as_missing)
 {
 	struct store_test *test = *state;
 

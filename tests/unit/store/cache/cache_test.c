@@ -154,7 +154,7 @@ TEST(eviction_takes_the_oldest_writes_that_were_not_read)
 	set_down(99, 81);
 	assert_int_equal(store_test_stats(&test).evicted, 0);
 	ary_cache_note_read(test.store, ary_bytes_of("k99"));
-	/* A compaction neither forgets a read nor counts as one, and a plain get is none. */
+	/* A compaction neither forgets a read nor counts as one, nor does a plain get count. */
 	store_test_set(&test, "k98", "short");
 	store_test_set(&test, "k98", text);
 	await_live_at_most(SIZE);
@@ -208,7 +208,7 @@ TEST(restart_with_a_smaller_size_evicts_the_oldest_of_many_keys)
 	}
 }
 
-TEST(large_value_stays_while_it_is_read_and_counts_with_its_parts)
+TEST(recently_read_large_value_survives_eviction_and_its_parts_count)
 {
 	struct ary_value value;
 	store_test_open(&test);
@@ -253,7 +253,7 @@ TEST(failing_compaction_refuses_writers_and_keeps_the_values)
 	assert_true(store_test_stats(&test).live_bytes > SIZE * 8 / 10);
 }
 
-TEST(cache_full_of_locks_refuses_writers_and_takes_removals)
+TEST(cache_full_of_locks_refuses_sets_and_accepts_deletes)
 {
 	struct ary_buf meta = {0};
 	test.options.stall_ms = 0;
@@ -270,7 +270,7 @@ TEST(cache_full_of_locks_refuses_writers_and_takes_removals)
 	ary_buf_release(&meta);
 }
 
-TEST(uploads_beyond_half_of_the_size_go_one_at_a_time)
+TEST(uploads_are_serialized_above_half_of_the_cache_size)
 {
 	struct ary_upload *uploads[6];
 	struct ary_bytes bytes = {(const uint8_t *)text, 16 * KIB};
@@ -295,7 +295,7 @@ TEST(uploads_beyond_half_of_the_size_go_one_at_a_time)
 	ary_upload_close(uploads[5]);
 }
 
-TEST(open_fails_unless_the_marker_is_changed_durably)
+TEST(open_fails_if_the_cache_marker_file_cannot_be_updated)
 {
 	const struct fault no_rename = {.kind = FAULT_DIR_RENAME, .name = "CACHE.tmp", .nth = 1};
 	struct ary_error err;

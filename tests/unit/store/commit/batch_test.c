@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: all writes of a batch happen, or none, and others in its group go on. Conditions see the
- * writes before the batch. Nobody reads half of one. */
+/* Promise: a batch is atomic, and its failure does not affect the rest of its group commit.
+ * Preconditions see the writes before the batch. No reader sees a partial batch. */
 /* Tier: tsan */
 #include <stdio.h>
 #include <stdlib.h>
@@ -50,7 +50,7 @@ static enum ary_status write_from(size_t from)
 	return ary_store_write(store.store, link_from(from));
 }
 
-TEST(all_of_it_happens)
+TEST(successful_batch_applies_every_write)
 {
 	uint64_t seq = store_test_set(&store, "old", "1");
 	struct ary_write *set = write_batch_add(writes, "new", "2");
@@ -75,7 +75,7 @@ TEST(all_of_it_happens)
 	}
 }
 
-TEST(one_condition_that_fails_stops_all)
+TEST(one_failed_precondition_aborts_the_whole_batch)
 {
 	uint64_t seq = store_test_set(&store, "lock", "1");
 	struct ary_write *first = write_batch_add(writes, "a", "1");
@@ -91,7 +91,7 @@ TEST(one_condition_that_fails_stops_all)
 }
 
 /* Submits one write, and behind it, as one group, two batches and two writes. */
-TEST(batches_share_a_group)
+TEST(failed_batch_does_not_affect_others_in_its_group_commit)
 {
 	write_batch_add(writes, "held", "1");
 	write_batch_add(writes, "x", "1");
@@ -128,7 +128,7 @@ TEST(batches_share_a_group)
 	store_test_expect(&store, "z", NULL);
 }
 
-TEST(batch_may_have_one_write)
+TEST(single_write_batch_has_batch_semantics)
 {
 	struct ary_write *missing = write_batch_add(writes, "a", NULL);
 
@@ -139,7 +139,7 @@ TEST(batch_may_have_one_write)
 	assert_ptr_equal(missing->batch_failed, missing);
 }
 
-TEST(impossible_batches_are_refused)
+TEST(malformed_batch_or_duplicate_key_is_refused)
 {
 	struct ary_write *first = write_batch_add(writes, "a", "1");
 
@@ -171,7 +171,7 @@ static struct ary_write *make_large(size_t count, char (*keys)[24])
 	return large;
 }
 
-TEST(large_batch_is_one_group)
+TEST(largest_batch_is_one_group_commit_and_a_larger_is_refused)
 {
 	static char keys[ARY_BATCH_WRITES_MAX + 1][24];
 	struct ary_write *large = make_large(ARY_BATCH_WRITES_MAX + 1, keys);
@@ -193,7 +193,7 @@ TEST(large_batch_is_one_group)
 	free(large);
 }
 
-TEST(only_a_set_with_one_check_may_have_parts)
+TEST(batched_upload_is_allowed_only_as_one_set_with_one_check)
 {
 	struct ary_bytes text = ary_bytes_of("in parts");
 	struct ary_write third = {.op = ARY_WRITE_SET, .key = ary_bytes_of("c")};
@@ -222,7 +222,7 @@ TEST(only_a_set_with_one_check_may_have_parts)
 	assert_int_equal(ary_store_seq_of(store.store, set.key), set.seq);
 }
 
-TEST(log_cut_anywhere_has_all_or_nothing)
+TEST(log_truncated_anywhere_recovers_all_of_a_batch_or_none)
 {
 	store_test_set(&store, "a", "0");
 	store_test_kill(&store);
@@ -248,7 +248,7 @@ TEST(log_cut_anywhere_has_all_or_nothing)
 }
 
 /* The index keeps the room that a refused batch has made, so each try begins with a new index. */
-TEST(lack_of_memory_leaves_nothing_of_it)
+TEST(out_of_memory_applies_no_write_of_the_batch)
 {
 	unsigned long nth = 0;
 	bool ran_out = true;
@@ -319,7 +319,7 @@ static void read_on(void *context)
 	}
 }
 
-TEST(readers_never_see_half)
+TEST(readers_never_see_a_partial_batch)
 {
 	struct ary_thread reader;
 	unsigned halves = 0;

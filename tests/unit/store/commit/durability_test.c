@@ -64,7 +64,7 @@ static void expect_read_only(const char *key, const char *value)
 	store_test_expect(&store, key, value);
 }
 
-TEST(always_answers_after_a_sync_of_what_was_written)
+TEST(mode_always_acknowledges_only_after_the_fsync)
 {
 	char key[16];
 
@@ -87,7 +87,7 @@ TEST(always_answers_after_a_sync_of_what_was_written)
 	assert_int_equal(recorder_count(&recorder, 'w'), recorder_count(&recorder, 's'));
 }
 
-TEST(always_syncs_once_for_a_group)
+TEST(mode_always_syncs_once_per_group_commit)
 {
 	store_test_open(&store);
 	for (int i = 0; i < 101; i++)
@@ -102,7 +102,7 @@ TEST(always_syncs_once_for_a_group)
 	assert_int_equal(recorder_count(&recorder, 's'), 2);
 }
 
-TEST(never_syncs_the_first_group_of_a_run_and_of_a_log_only)
+TEST(mode_never_syncs_only_the_first_group_after_open_or_rotation)
 {
 	store.options.durability = ARY_DURABILITY_NEVER;
 	store_test_open(&store);
@@ -129,7 +129,7 @@ TEST(never_syncs_the_first_group_of_a_run_and_of_a_log_only)
 }
 
 /* Before the next segment gets its first byte, the sealed one is on disk. */
-TEST(never_syncs_a_log_that_is_sealed)
+TEST(mode_never_still_syncs_a_sealed_segment)
 {
 	store.options.durability = ARY_DURABILITY_NEVER;
 	store.options.rotate_bytes = 600;
@@ -142,7 +142,7 @@ TEST(never_syncs_a_log_that_is_sealed)
 	assert_int_equal(recorder.events[recorder.count - 1], 's');
 }
 
-TEST(interval_syncs_in_time)
+TEST(mode_interval_syncs_new_writes_once_in_the_background)
 {
 	store.options.durability = ARY_DURABILITY_INTERVAL;
 	store.options.sync_interval_ms = 30;
@@ -159,7 +159,7 @@ TEST(interval_syncs_in_time)
 	assert_int_equal(store_test_stats(&store).syncs, before + 1);
 }
 
-TEST(interval_latches_when_its_sync_fails)
+TEST(failed_interval_sync_makes_the_store_read_only)
 {
 	store.options.durability = ARY_DURABILITY_INTERVAL;
 	store.options.sync_interval_ms = 30;
@@ -220,7 +220,7 @@ TEST(failed_sync_leaves_its_group_uncertain_and_is_not_retried)
 }
 
 /* Delayed allocation: space may run out as late as that, and the data is lost all the same. */
-TEST(sync_without_space_is_a_failed_sync)
+TEST(enospc_from_fsync_counts_as_a_failed_sync)
 {
 	fail_sync_of_a_group(ENOSPC);
 	expect_no_more_syncs();
@@ -236,7 +236,7 @@ TEST(store_is_read_only_after_a_failed_sync)
 	expect_read_only("k", "old");
 }
 
-TEST(failed_write_is_taken_back_and_latches)
+TEST(write_with_eio_is_rolled_back_and_makes_the_store_read_only)
 {
 	store_test_open(&store);
 	store_test_set(&store, "k", "old");
@@ -250,7 +250,7 @@ TEST(failed_write_is_taken_back_and_latches)
 	expect_read_only("k", "old");
 }
 
-TEST(full_disk_refuses_and_goes_on_when_there_is_space)
+TEST(full_disk_refuses_writes_until_there_is_space)
 {
 	store_test_open(&store);
 	store_test_set(&store, "k", "old");
@@ -274,7 +274,7 @@ TEST(full_disk_refuses_and_goes_on_when_there_is_space)
 }
 
 /* The cut itself must be durable before "not stored" is answered. */
-TEST(refused_write_is_cut_durably_before_the_answer)
+TEST(refused_write_is_truncated_durably_before_the_reply)
 {
 	store_test_open(&store);
 	store_test_set(&store, "k", "old");
@@ -297,17 +297,17 @@ static void fail_to_cut(enum fault_kind kind)
 	expect_read_only("k", "old");
 }
 
-TEST(refused_write_that_cannot_be_cut_is_uncertain)
+TEST(failed_truncation_of_a_refused_write_gives_an_unknown_outcome)
 {
 	fail_to_cut(FAULT_FILE_TRUNCATE);
 }
 
-TEST(refused_write_whose_cut_cannot_be_synced_is_uncertain)
+TEST(unsynced_truncation_of_a_refused_write_gives_an_unknown_outcome)
 {
 	fail_to_cut(FAULT_FILE_SYNC);
 }
 
-TEST(reserve_is_kept_for_removals)
+TEST(disk_reserve_admits_deletes_but_no_sets)
 {
 	store.options.disk_reserve_bytes = 1 << 20;
 	store_test_open(&store);
@@ -331,7 +331,7 @@ TEST(reserve_is_kept_for_removals)
 	store_test_set(&store, "k", "new");
 }
 
-TEST(space_that_was_just_freed_refuses_no_write)
+TEST(freed_disk_space_is_usable_at_once)
 {
 	static char value[100001];
 
@@ -345,7 +345,7 @@ TEST(space_that_was_just_freed_refuses_no_write)
 }
 
 /* So that there is room to rewrite them when the disk is full. */
-TEST(logs_are_smaller_where_the_disk_is_nearly_full)
+TEST(segments_are_smaller_on_a_nearly_full_disk)
 {
 	static char value[300001];
 
@@ -366,7 +366,7 @@ TEST(logs_are_smaller_where_the_disk_is_nearly_full)
 	assert_in_range(store_test_stats(&store).logs, logs, logs + 1);
 }
 
-TEST(log_goes_on_when_the_next_one_cannot_be_created)
+TEST(failed_rotation_keeps_writing_to_the_active_segment)
 {
 	store.options.rotate_bytes = 500;
 	store_test_open(&store);
@@ -387,7 +387,7 @@ TEST(log_goes_on_when_the_next_one_cannot_be_created)
 	store_test_expect(&store, "k", "w");
 }
 
-TEST(first_log_that_cannot_be_created_is_tried_again)
+TEST(failed_creation_of_the_first_segment_is_retried)
 {
 	store_test_open(&store);
 	fail_calls(FAULT_FILE_CREATE, EMFILE, false);
@@ -397,7 +397,7 @@ TEST(first_log_that_cannot_be_created_is_tried_again)
 	store_test_expect(&store, "k", "v");
 }
 
-TEST(name_of_the_next_log_that_cannot_be_synced_latches)
+TEST(failed_directory_sync_at_rotation_makes_the_store_read_only)
 {
 	store.options.rotate_bytes = 500;
 	store_test_open(&store);
@@ -424,7 +424,7 @@ static void set_the_last_value(enum ary_durability durability)
 	assert_true(store_test_stats(&store).read_only);
 }
 
-TEST(interval_syncs_in_time_what_a_store_took_before_it_was_read_only)
+TEST(read_only_store_still_syncs_earlier_writes_at_the_interval)
 {
 	set_the_last_value(ARY_DURABILITY_INTERVAL);
 	for (int i = 0; i < WAITS_MAX && store_test_stats(&store).syncs == 1; i++)
@@ -432,7 +432,7 @@ TEST(interval_syncs_in_time_what_a_store_took_before_it_was_read_only)
 	assert_int_equal(store_test_stats(&store).syncs, 2);
 }
 
-TEST(close_syncs_what_a_store_took_before_it_was_read_only)
+TEST(read_only_store_still_syncs_earlier_writes_at_close)
 {
 	struct ary_error err;
 
@@ -443,7 +443,7 @@ TEST(close_syncs_what_a_store_took_before_it_was_read_only)
 	assert_int_equal(fault_env_calls(store.faults, FAULT_FILE_SYNC), syncs + 1);
 }
 
-TEST(close_tells_that_its_sync_failed)
+TEST(close_reports_a_failed_sync)
 {
 	struct ary_error err;
 
@@ -460,7 +460,7 @@ TEST(close_tells_that_its_sync_failed)
 }
 
 /* That it is read-only, and why, was told before; what it took before may be lost now. */
-TEST(close_of_a_read_only_store_tells_that_its_sync_failed)
+TEST(close_of_a_read_only_store_reports_a_failed_sync)
 {
 	struct ary_error err;
 

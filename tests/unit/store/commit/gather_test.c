@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: if a sync is slow enough that it pays, a group waits for as many writes as the last one
- * had. It never waits longer than allowed, or while there is other work. */
+/* Promise: if fsync is slow enough to make waiting worthwhile, a group commit waits for as many
+ * writes as the last one had. It never waits longer than allowed, or while there is other work. */
 /* Tier: tsan */
 #include <stdio.h>
 #include <string.h>
@@ -84,7 +84,7 @@ static void expect_no_wait(const char *value)
 	store_test_expect(&store, "alone", value);
 }
 
-TEST(as_many_as_before_are_waited_for)
+TEST(group_waits_for_as_many_writes_as_the_previous_group_had)
 {
 	store_peers();
 	for (int i = 0; i < PEERS; i++) {
@@ -97,7 +97,7 @@ TEST(as_many_as_before_are_waited_for)
 	assert_int_equal(store_test_stats(&store).sets, 1 + 2 * PEERS);
 }
 
-TEST(a_few_are_waited_for_as_long_as_a_sync_takes)
+TEST(wait_for_a_small_group_ends_after_one_sync_duration)
 {
 	store_peers();
 	fault_env_pass_time(store.faults, SYNC_NS);
@@ -105,7 +105,7 @@ TEST(a_few_are_waited_for_as_long_as_a_sync_takes)
 	assert_int_equal(store_test_stats(&store).groups, 3);
 }
 
-TEST(a_crowd_is_waited_for_five_times_as_long)
+TEST(wait_for_a_large_group_outlasts_four_sync_durations)
 {
 	store_behind_one(CROWD);
 	fault_env_pass_time(store.faults, 4 * SYNC_NS);
@@ -118,7 +118,7 @@ TEST(a_crowd_is_waited_for_five_times_as_long)
 	assert_int_equal(store_test_stats(&store).groups, 3);
 }
 
-TEST(nor_is_a_crowd_waited_for_longer)
+TEST(wait_for_a_large_group_ends_after_five_sync_durations)
 {
 	store_behind_one(CROWD);
 	fault_env_pass_time(store.faults, 5 * SYNC_NS);
@@ -134,7 +134,7 @@ TEST(a_lone_writer_never_waits)
 	assert_int_equal(store_test_stats(&store).groups, 3);
 }
 
-TEST(a_wait_in_vain_ends)
+TEST(wait_for_more_writes_ends_at_the_configured_maximum)
 {
 	store.options.gather_us_max = 1000;
 	store_peers();
@@ -142,7 +142,7 @@ TEST(a_wait_in_vain_ends)
 	assert_int_equal(store_test_stats(&store).groups, 3);
 }
 
-TEST(no_more_is_waited_for_than_a_group_takes)
+TEST(full_group_commits_without_waiting)
 {
 	char value[LONG_BYTES + 1];
 
@@ -153,7 +153,7 @@ TEST(no_more_is_waited_for_than_a_group_takes)
 	expect_no_wait(value);
 }
 
-TEST(a_job_ends_the_wait)
+TEST(commit_thread_job_ends_the_wait_for_more_writes)
 {
 	store_peers();
 	const struct ary_write *write = submit_one();
@@ -163,7 +163,7 @@ TEST(a_job_ends_the_wait)
 	assert_int_equal(write->status, ARY_OK);
 }
 
-TEST(a_close_ends_the_wait)
+TEST(close_ends_the_wait_and_commits_the_pending_write)
 {
 	store_peers();
 	const struct ary_write *write = submit_one();
@@ -175,7 +175,7 @@ TEST(a_close_ends_the_wait)
 }
 
 /* They would not be in its group. */
-TEST(no_write_waits_for_parts)
+TEST(write_does_not_wait_for_upload_parts)
 {
 	static const uint8_t part[4] = "part";
 
@@ -192,14 +192,14 @@ TEST(no_write_waits_for_parts)
 	assert_int_equal(store_test_stats(&store).groups, 4);
 }
 
-TEST(what_is_not_synced_is_not_waited_with)
+TEST(group_without_fsync_does_not_wait)
 {
 	store.options.durability = ARY_DURABILITY_NEVER;
 	store_peers();
 	expect_no_wait("alone");
 }
 
-TEST(nothing_is_waited_for_where_that_is_off)
+TEST(zero_gather_time_disables_the_wait)
 {
 	store.options.gather_us_max = 0;
 	store_peers();

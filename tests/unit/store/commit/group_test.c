@@ -51,7 +51,7 @@ static const struct row rows[] = {
 	{&any, &any, ARY_CONFLICT, ARY_CONFLICT, ARY_CONFLICT, ARY_CONFLICT},
 };
 
-TEST_WITH(conditions_decide, NULL, NULL)
+TEST_WITH(preconditions_give_the_expected_status_for_missing_and_present_keys, NULL, NULL)
 {
 	static const struct ary_key_state missing = {.exists = false};
 	static const struct ary_key_state present = {.exists = true, .seq = 7};
@@ -126,7 +126,7 @@ static void expect_present(struct ary_store *store, const char *key, uint64_t se
 		assert_int_equal(present.seq, seq);
 }
 
-TEST_WITH(present_is_what_the_index_says, setup, teardown)
+TEST_WITH(key_state_comes_from_the_index_if_no_write_is_pending, setup, teardown)
 {
 	put(*state, "a", 7);
 	expect_present(*state, "a", 7);
@@ -134,7 +134,7 @@ TEST_WITH(present_is_what_the_index_says, setup, teardown)
 	expect_present(*state, "", 0);
 }
 
-TEST_WITH(group_counts_before_the_index, setup, teardown)
+TEST_WITH(pending_writes_override_the_index, setup, teardown)
 {
 	struct ary_store *store = *state;
 	struct ary_group *group = store->committer.group;
@@ -159,7 +159,7 @@ TEST_WITH(group_counts_before_the_index, setup, teardown)
 }
 
 /* At its millisecond, whether it is in the index or in the group. */
-TEST_WITH(value_that_is_over_is_none, setup, teardown)
+TEST_WITH(expired_value_counts_as_missing, setup, teardown)
 {
 	struct ary_store *store = *state;
 	struct ary_group *group = store->committer.group;
@@ -236,7 +236,7 @@ TEST(empty_group_finds_nothing)
 	assert_int_equal(find(""), 0);
 }
 
-TEST(latest_write_is_found)
+TEST(lookup_finds_the_latest_pending_write_of_a_key)
 {
 	add(0, "a");
 	add(1, "b");
@@ -247,7 +247,7 @@ TEST(latest_write_is_found)
 	assert_int_equal(lone_group->count, 3);
 }
 
-TEST(full_group_is_found_whole)
+TEST(lookup_finds_every_key_of_a_full_group)
 {
 	char key[16];
 
@@ -264,7 +264,7 @@ TEST(full_group_is_found_whole)
 }
 
 /* A batch that cannot be stored as a whole leaves the group as it was before. */
-TEST(cut_restores_earlier_writes)
+TEST(truncating_a_group_restores_the_earlier_writes_of_its_keys)
 {
 	add(0, "a");
 	add(1, "b");
@@ -279,7 +279,7 @@ TEST(cut_restores_earlier_writes)
 	assert_int_equal(find("c"), 1002);
 }
 
-TEST(clear_forgets_everything)
+TEST(clear_drops_all_pending_writes)
 {
 	add(0, "a");
 	ary_group_clear(lone_group);
@@ -290,7 +290,7 @@ TEST(clear_forgets_everything)
 }
 
 /* The count of the groups begins again after 2^32 of them. */
-TEST(groups_are_told_apart_for_ever)
+TEST(generation_wraparound_revives_no_old_write)
 {
 	lone_group->generation = UINT32_MAX - 1;
 	ary_group_clear(lone_group);

@@ -82,7 +82,7 @@ TEST(full_store_refuses_only_new_keys_until_some_are_deleted)
 	assert_in_range(fill(count, (struct ary_write){.op = ARY_WRITE_SET}) - count, 15, 22);
 }
 
-TEST(ttls_end_at_half_of_the_margin_and_locks_at_all_of_it)
+TEST(ttls_may_use_half_and_locks_all_of_the_memory_margin)
 {
 	struct ary_buf meta = {0};
 	int count = open_full();
@@ -97,7 +97,7 @@ TEST(ttls_end_at_half_of_the_margin_and_locks_at_all_of_it)
 	ary_buf_release(&meta);
 }
 
-TEST(undo_plan_may_exceed_the_margin_by_half)
+TEST(undo_may_exceed_the_memory_margin_by_half)
 {
 	int count = open_full();
 
@@ -130,7 +130,7 @@ TEST(deletes_make_room_for_later_writes_of_their_group)
 	ary_buf_release(&lines);
 }
 
-TEST(transaction_may_rename_a_key_but_not_add_one)
+TEST(transaction_at_the_limit_may_rename_a_key_but_not_add_one)
 {
 	char old[KEY_BYTES + 1];
 	int count = open_full();
@@ -147,7 +147,7 @@ TEST(transaction_may_rename_a_key_but_not_add_one)
 	assert_int_equal(ary_store_write(test.store, &first), ARY_OK);
 }
 
-TEST(store_beyond_its_limit_opens_whole_and_has_a_margin)
+TEST(store_over_its_limit_opens_with_all_keys_and_a_ttl_margin)
 {
 	int count = open_full();
 
@@ -160,7 +160,7 @@ TEST(store_beyond_its_limit_opens_whole_and_has_a_margin)
 	store_test_remove(&test, name(0));
 }
 
-TEST(cache_evicts_its_oldest_keys_instead)
+TEST(cache_at_the_limit_evicts_its_oldest_keys)
 {
 	test.options.cache_bytes = 1 << 30;
 	test.options.history_ms = 0;

@@ -94,7 +94,7 @@ TEST(small_and_large_writes_take_turns)
 	assert_string_equal(commit("a BCDx y z"), "axByzCD");
 }
 
-TEST(nothing_overtakes_after_a_quick_group)
+TEST(writes_are_not_reordered_after_a_fast_commit)
 {
 	sync_ns = 0;
 	assert_string_equal(commit("a BCx"), "aBCx");
@@ -105,7 +105,7 @@ TEST(the_writes_of_a_key_keep_their_order)
 	assert_string_equal(commit("a BCcx"), "axBCc");
 }
 
-TEST(a_check_keeps_later_writes_of_its_key_behind)
+TEST(write_does_not_overtake_an_earlier_check_of_its_key)
 {
 	struct ary_write check = {.op = ARY_WRITE_CHECK, .key = ary_bytes_of("x")};
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: parts that wait share a sync where nobody else writes; where somebody does, or did a
- * moment ago, few of them go at a time: the more the slower the disk is. */
+/* Promise: queued upload parts share one fsync if there are no other writes. During and shortly
+ * after other writes, a group commit takes few parts; on a slower disk it takes more. */
 /* Tier: tsan */
 #include <string.h>
 
@@ -72,8 +72,8 @@ static uint64_t groups_of(size_t from)
 	return store_test_stats(&store).groups - before;
 }
 
-/* The Set that names an upload is no small write that others may follow. */
-TEST(parts_behind_another_upload_share_a_sync)
+/* The Set that names an upload is not a small write that others may follow. */
+TEST(queued_parts_share_one_sync_without_small_writes)
 {
 	struct ary_upload *named = large_begin(store.store);
 
@@ -84,7 +84,7 @@ TEST(parts_behind_another_upload_share_a_sync)
 	ary_upload_close(named);
 }
 
-TEST(parts_behind_small_writes_go_one_at_a_time)
+TEST(parts_commit_one_at_a_time_after_recent_small_writes)
 {
 	write_batch_add(batch, "small", "value");
 	add_parts(0, PARTS);
@@ -95,7 +95,7 @@ TEST(parts_behind_small_writes_go_one_at_a_time)
 	assert_int_equal(groups_of(batch->count - 1 - PARTS), 2);
 }
 
-TEST(more_go_where_a_sync_takes_long)
+TEST(slow_fsync_puts_more_parts_in_a_group)
 {
 	sync_ns = SLOW_NS;
 	for (int i = 0; i < LEARN; i++)

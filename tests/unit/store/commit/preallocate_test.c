@@ -46,7 +46,7 @@ static void assert_none_ahead(const char *name)
 }
 
 /* The first group of a run may be the only one. */
-TEST(the_second_group_makes_the_log_longer)
+TEST(second_group_commit_preallocates_the_segment)
 {
 	uint64_t before;
 	uint64_t after;
@@ -63,7 +63,7 @@ TEST(the_second_group_makes_the_log_longer)
 	assert_int_equal(store_test_stats(&store).log_bytes, end_of_lines("0.log", &after));
 }
 
-TEST(it_grows_again_once_that_is_full)
+TEST(preallocation_stays_within_its_step_as_the_segment_grows)
 {
 	uint64_t size;
 
@@ -79,7 +79,7 @@ TEST(it_grows_again_once_that_is_full)
 	store_test_expect(&store, "k", "some value");
 }
 
-TEST(a_kill_leaves_nothing_to_cut)
+TEST(preallocated_space_is_not_a_torn_tail_after_a_kill)
 {
 	store_test_open(&store);
 	store_test_fill(&store, 5);
@@ -90,7 +90,7 @@ TEST(a_kill_leaves_nothing_to_cut)
 	store_test_expect_filled(&store, 5);
 }
 
-TEST(a_close_and_a_seal_cut_it_off)
+TEST(close_and_seal_trim_the_preallocated_space)
 {
 	store.options.rotate_bytes = 600;
 	store_test_open(&store);
@@ -111,7 +111,7 @@ TEST(a_close_and_a_seal_cut_it_off)
 }
 
 /* Preallocation does not extend a segment beyond `rotate_bytes`. */
-TEST(no_log_is_longer_than_it_may_be)
+TEST(preallocation_stops_at_the_rotation_size)
 {
 	uint64_t size;
 
@@ -123,7 +123,7 @@ TEST(no_log_is_longer_than_it_may_be)
 	assert_int_equal(size, 1000);
 }
 
-TEST(a_long_group_makes_it_no_longer)
+TEST(large_group_does_not_preallocate)
 {
 	static char value[LONG_BYTES + 1];
 
@@ -134,7 +134,7 @@ TEST(a_long_group_makes_it_no_longer)
 	assert_none_ahead("0.log");
 }
 
-TEST(a_disk_that_is_nearly_full_is_left_alone)
+TEST(nearly_full_disk_disables_preallocation)
 {
 	store_test_open(&store);
 	fault_env_set_space(store.faults, 16 * AHEAD_BYTES - 1, 1 << 30);
@@ -143,7 +143,7 @@ TEST(a_disk_that_is_nearly_full_is_left_alone)
 	assert_none_ahead("0.log");
 }
 
-TEST(what_is_not_synced_needs_none)
+TEST(durability_never_disables_preallocation)
 {
 	store.options.durability = ARY_DURABILITY_NEVER;
 	store_test_open(&store);

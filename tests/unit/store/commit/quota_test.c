@@ -128,7 +128,7 @@ static void open_latch(struct ary_write *write)
 	ary_latch_open(write->context);
 }
 
-TEST(writes_in_flight_count)
+TEST(in_flight_writes_count_against_the_quota)
 {
 	struct store_test *test = *state;
 	struct job *jobs = calloc(JOBS, sizeof(*jobs));

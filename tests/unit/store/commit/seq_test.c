@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: no seq is used twice, whatever a crash took back, and none is skipped if nothing can be
- * lost. */
+/* Promise: no seq is used twice, whichever writes a crash has lost. No seq is skipped if no write
+ * can have been lost. */
 /* Tier: tsan */
 #include <errno.h>
 #include <stdio.h>
@@ -51,12 +51,12 @@ static void run_seq_after(struct store_test *test, enum ary_durability mode, boo
 	ary_buf_release(&log);
 }
 
-TEST(seq_jumps_after_an_unclean_run_that_did_not_sync)
+TEST(seq_jumps_after_a_crash_in_mode_never)
 {
 	run_seq_after(*state, ARY_DURABILITY_NEVER, false);
 }
 
-TEST(seq_jumps_after_an_unclean_run_that_synced_late)
+TEST(seq_jumps_after_a_crash_in_mode_interval)
 {
 	struct store_test *test = *state;
 
@@ -64,12 +64,12 @@ TEST(seq_jumps_after_an_unclean_run_that_synced_late)
 	run_seq_after(test, ARY_DURABILITY_INTERVAL, false);
 }
 
-TEST(seq_goes_on_after_a_clean_run)
+TEST(seq_does_not_jump_after_a_clean_close)
 {
 	run_seq_after(*state, ARY_DURABILITY_NEVER, true);
 }
 
-TEST(seq_goes_on_after_an_unclean_run_that_synced_always)
+TEST(seq_does_not_jump_after_a_crash_in_mode_always)
 {
 	run_seq_after(*state, ARY_DURABILITY_ALWAYS, false);
 }
@@ -98,7 +98,7 @@ TEST(seq_lost_with_the_tail_is_never_used_again)
 
 /* Lines after a damaged one are cut off with it. A watcher that has read up to the seq of a start
  * must get every later change. */
-TEST(each_start_jumps_as_far_until_something_is_written)
+TEST(restarts_without_a_write_jump_to_the_same_seq)
 {
 	struct store_test *test = *state;
 
@@ -131,7 +131,7 @@ TEST(each_start_jumps_as_far_until_something_is_written)
 }
 
 /* If not, a follower would wait for a number that no line has. */
-TEST(a_jump_that_only_a_merge_has_stated_is_made_again)
+TEST(jump_recorded_only_by_a_merge_is_repeated_at_restart)
 {
 	struct store_test *test = *state;
 
@@ -154,7 +154,7 @@ TEST(a_jump_that_only_a_merge_has_stated_is_made_again)
 	assert_true(store_test_set(test, "new", "1") > purged);
 }
 
-TEST(mode_of_a_lost_run_is_known_even_if_only_its_first_group_stayed)
+TEST(lost_seqs_are_not_reused_after_a_change_of_durability_mode)
 {
 	struct store_test *test = *state;
 
@@ -189,7 +189,7 @@ static uint64_t restore(struct store_test *test, const char *key, uint64_t sourc
 	return write.seq;
 }
 
-TEST(seq_jumps_far_beyond_that_of_a_restored_write)
+TEST(restore_jumps_far_beyond_the_source_seq)
 {
 	struct store_test *test = *state;
 	const uint64_t source = 1000;
@@ -216,7 +216,7 @@ TEST(seq_jumps_far_beyond_that_of_a_restored_write)
 	store_test_expect(test, "e", "restored");
 }
 
-TEST(a_restore_that_had_no_space_jumps_when_it_is_repeated)
+TEST(restore_retried_after_enospc_still_jumps)
 {
 	struct store_test *test = *state;
 	struct ary_write write = {.op = ARY_WRITE_SET,
@@ -235,7 +235,7 @@ TEST(a_restore_that_had_no_space_jumps_when_it_is_repeated)
 }
 
 /* A power failure took the Mark of the jump, and left the line behind it. */
-TEST(a_restore_that_was_cut_off_jumps_when_it_is_repeated)
+TEST(restore_retried_after_a_torn_write_still_jumps)
 {
 	struct store_test *test = *state;
 
@@ -253,7 +253,7 @@ TEST(a_restore_that_was_cut_off_jumps_when_it_is_repeated)
 	assert_int_equal(test->store->purged_seq, first);
 }
 
-TEST(forged_seq_is_restored_with_one_jump_that_leaves_room)
+TEST(huge_source_seq_causes_one_capped_jump)
 {
 	struct store_test *test = *state;
 
@@ -293,7 +293,7 @@ TEST(a_log_that_has_used_the_last_seq_refuses_writes)
 }
 
 /* A refused write has no effect, on the numbers neither. */
-TEST(seq_stays_if_a_condition_refuses_the_restored_write)
+TEST(restore_with_a_failed_precondition_does_not_jump)
 {
 	struct store_test *test = *state;
 	struct ary_write write = {

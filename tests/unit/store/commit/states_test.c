@@ -77,7 +77,7 @@ static void wait_for(const char *event, int times)
 	assert_int_equal(times_told(event), times);
 }
 
-TEST(full_disk_is_told_once_and_its_end_once)
+TEST(disk_full_and_its_recovery_are_each_logged_once)
 {
 	store_test_open(&store);
 	store_test_set(&store, "k", "v");
@@ -100,7 +100,7 @@ TEST(full_disk_is_told_once_and_its_end_once)
 	assert_int_equal(times_told("event=disk_full "), 2);
 }
 
-TEST(store_that_became_read_only_says_so_once)
+TEST(switch_to_read_only_is_logged_once)
 {
 	store_test_open(&store);
 	store_test_set(&store, "k", "v");
@@ -112,7 +112,7 @@ TEST(store_that_became_read_only_says_so_once)
 }
 
 /* A restart would only end the reads, too. */
-TEST(damage_is_told_with_a_way_out)
+TEST(damage_message_recommends_salvage_and_not_a_restart)
 {
 	store.options.checkpoint_bytes_min = LISTED_BYTES_MIN;
 	store_test_open(&store);

@@ -98,7 +98,7 @@ TEST(closed_store_cut_at_any_length_is_refused)
 }
 
 /* One sector takes the last group, and those before it, which only it confirms. */
-TEST(sector_with_all_confirmations_in_it_is_missed)
+TEST(zeroed_last_sector_is_detected_only_with_the_watermark)
 {
 	struct store_test *test = *state;
 	static const uint8_t zeros[512];
@@ -121,7 +121,7 @@ TEST(sector_with_all_confirmations_in_it_is_missed)
 	ary_buf_release(&whole);
 }
 
-TEST(last_log_that_is_missing_is_refused)
+TEST(missing_last_segment_fails_the_open)
 {
 	struct store_test *test = *state;
 	char name[ARY_FILENAME_BYTES];
@@ -137,7 +137,7 @@ TEST(last_log_that_is_missing_is_refused)
 	expect_corrupt(test, name, "is missing");
 }
 
-TEST(only_log_that_is_missing_is_refused)
+TEST(missing_only_segment_fails_the_open)
 {
 	struct store_test *test = *state;
 
@@ -149,7 +149,7 @@ TEST(only_log_that_is_missing_is_refused)
 }
 
 /* The segment that was sealed last has no successor with a line to confirm it. */
-TEST(sealed_log_before_an_empty_one_has_a_witness)
+TEST(truncated_sealed_segment_before_an_empty_one_is_detected)
 {
 	struct store_test *test = *state;
 
@@ -174,7 +174,7 @@ TEST(sealed_log_before_an_empty_one_has_a_witness)
 }
 
 /* Empty, it would pass for one that a rotation never used. */
-TEST(last_log_without_its_bytes_is_refused)
+TEST(emptied_last_segment_fails_the_open)
 {
 	struct store_test *test = *state;
 
@@ -190,7 +190,7 @@ TEST(last_log_without_its_bytes_is_refused)
 	assert_false(file_exists(test->path, "1.log"));
 }
 
-TEST(tail_behind_the_watermark_is_cut)
+TEST(torn_tail_after_the_watermark_is_truncated)
 {
 	struct store_test *test = *state;
 
@@ -216,7 +216,7 @@ TEST(tail_behind_the_watermark_is_cut)
 }
 
 /* A merge has fewer bytes than the segment whose number it takes, and lower segments go away. */
-TEST(merge_does_not_stand_against_it)
+TEST(watermark_of_a_since_merged_segment_does_not_fail_the_open)
 {
 	struct store_test *test = *state;
 
@@ -245,7 +245,7 @@ TEST(merge_does_not_stand_against_it)
 	store_test_expect(test, "a", "1");
 }
 
-TEST(older_copy_of_the_logs_is_refused)
+TEST(rollback_to_older_segments_fails_the_open)
 {
 	struct store_test *test = *state;
 
@@ -265,7 +265,7 @@ TEST(older_copy_of_the_logs_is_refused)
 	ary_buf_release(&old);
 }
 
-TEST(what_is_no_watermark_is_ignored)
+TEST(malformed_watermark_file_is_ignored_and_rewritten)
 {
 	struct store_test *test = *state;
 	static const char *const contents[] = {"", "\n", "{}\n", "no line at all"};
@@ -283,7 +283,7 @@ TEST(what_is_no_watermark_is_ignored)
 	}
 }
 
-TEST(run_that_changes_nothing_leaves_it_alone)
+TEST(open_and_close_without_writes_leave_the_file_unchanged)
 {
 	struct store_test *test = *state;
 
@@ -307,7 +307,7 @@ TEST(run_that_changes_nothing_leaves_it_alone)
 }
 
 /* Under `never` and `interval`, what was not synced is not stated. */
-TEST(it_states_what_was_synced_only)
+TEST(watermark_covers_only_synced_bytes)
 {
 	static const enum ary_durability modes[] = {ARY_DURABILITY_NEVER, ARY_DURABILITY_INTERVAL};
 	struct store_test *test = *state;
@@ -332,7 +332,7 @@ TEST(it_states_what_was_synced_only)
 }
 
 /* While the interval lasts, no group pays for it. */
-TEST(it_is_not_written_before_it_is_due)
+TEST(watermark_is_not_written_before_its_interval_ends)
 {
 	struct store_test *test = *state;
 
@@ -366,7 +366,7 @@ static void note_call(void *context, enum fault_kind kind, const char *name)
 		order->calls[order->count++] = call;
 }
 
-TEST(close_writes_it_after_the_mark_and_syncs_it)
+TEST(close_syncs_the_log_before_writing_and_syncing_the_watermark)
 {
 	struct store_test *test = *state;
 	struct order first = {.count = 0};
@@ -386,7 +386,7 @@ TEST(close_writes_it_after_the_mark_and_syncs_it)
 	assert_string_equal(second.calls, "sWS");
 }
 
-TEST(failure_to_write_it_is_nobodys_error)
+TEST(failed_watermark_write_fails_no_operation)
 {
 	static const struct fault faults[] = {
 		{.kind = FAULT_FILE_WRITE,
@@ -421,7 +421,7 @@ TEST(failure_to_write_it_is_nobodys_error)
 }
 
 /* It may speak, and cannot be heard: nothing is cut meanwhile. */
-TEST(witness_that_cannot_be_read_stops_an_open)
+TEST(unreadable_watermark_file_fails_the_open)
 {
 	static const enum fault_kind kinds[] = {FAULT_FILE_OPEN, FAULT_FILE_READ};
 	struct store_test *test = *state;

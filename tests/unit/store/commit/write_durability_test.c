@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a write is as durable as it asks for when that is more than its store gives, and no less
- * than that ever; what it asks for costs its group one sync, and others nothing. */
+/* Promise: a write gets the stronger of its requested durability and the store's default. A
+ * stronger request costs its group commit one fsync, and other groups nothing. */
 /* Tier: tsan */
 #include "env/thread.h"
 #include "lib/sim/recorder.h"
@@ -51,7 +51,7 @@ static void open_in(enum ary_durability mode)
 	recorder_forget(&recorder);
 }
 
-TEST(a_write_may_ask_for_more)
+TEST(write_can_request_stronger_durability_than_the_default)
 {
 	open_in(ARY_DURABILITY_NEVER);
 	assert_int_equal(write_with(ARY_DURABILITY_NEVER), ARY_DURABILITY_NEVER);
@@ -62,7 +62,7 @@ TEST(a_write_may_ask_for_more)
 	assert_int_equal(recorder_count(&recorder, 's'), 1);
 }
 
-TEST(a_write_gets_no_less_than_its_store_gives)
+TEST(write_cannot_request_weaker_durability_than_the_default)
 {
 	open_in(ARY_DURABILITY_ALWAYS);
 	assert_int_equal(write_with(ARY_DURABILITY_NEVER), ARY_DURABILITY_ALWAYS);
@@ -71,7 +71,7 @@ TEST(a_write_gets_no_less_than_its_store_gives)
 }
 
 /* While the sync of the first is held, the others become one group. */
-TEST(a_write_that_asks_for_more_shares_the_sync_with_its_group)
+TEST(write_with_stronger_durability_shares_one_sync_with_its_group)
 {
 	open_in(ARY_DURABILITY_NEVER);
 	for (int i = 0; i < 5; i++)
@@ -86,7 +86,7 @@ TEST(a_write_that_asks_for_more_shares_the_sync_with_its_group)
 	assert_int_equal(batch->writes[4].durability, ARY_DURABILITY_INTERVAL);
 }
 
-TEST(what_is_refused_asks_for_no_sync)
+TEST(refused_write_causes_no_sync)
 {
 	struct ary_write write = {
 		.op = ARY_WRITE_SET,
@@ -104,7 +104,7 @@ TEST(what_is_refused_asks_for_no_sync)
 }
 
 /* A key is gone because of a write that was not synced. After a power failure it would be back. */
-TEST(a_batch_that_changes_nothing_makes_what_it_found_durable)
+TEST(durable_no_op_batch_syncs_earlier_writes)
 {
 	struct ary_write write = {.op = ARY_WRITE_REMOVE, .key = ary_bytes_of("first")};
 
@@ -121,7 +121,7 @@ TEST(a_batch_that_changes_nothing_makes_what_it_found_durable)
 	assert_string_equal(recorder.events, "ws");
 }
 
-TEST(a_write_may_ask_to_be_synced_in_time)
+TEST(write_with_interval_durability_is_synced_in_the_background)
 {
 	store.options.sync_interval_ms = 30;
 	open_in(ARY_DURABILITY_NEVER);

@@ -80,7 +80,7 @@ static void compact(void)
 	assert_int_equal(store_test_compact(&node.test).status, ARY_OK);
 }
 
-TEST(only_a_full_compaction_drops_what_a_member_lacks)
+TEST(only_a_full_compaction_drops_entries_that_a_member_lacks)
 {
 	node.test.options.rotate_bytes = VALUE_BYTES;
 	open_leader();
@@ -119,7 +119,7 @@ TEST(member_that_always_lacks_the_last_entry_does_not_block_compaction)
 	assert_true(base() > first);
 }
 
-TEST(requests_seal_one_segment_while_a_member_is_away)
+TEST(repeated_compactions_seal_only_one_segment_while_a_member_lags)
 {
 	node.test.options.purge_wait_ms = 1;
 	open_leader();
@@ -136,7 +136,7 @@ TEST(requests_seal_one_segment_while_a_member_is_away)
 
 /* The volume has room for 42 values beside the live one. A quarter of that is reached with the
  * eleventh stale value. */
-TEST(volume_limits_what_is_spared)
+TEST(disk_space_limits_the_entries_kept_for_a_lagging_member)
 {
 	node.test.options.rotate_bytes = VALUE_BYTES;
 	fault_env_set_space(node.test.faults, UINT64_C(23) * VALUE_BYTES, UINT64_C(1) << 20);

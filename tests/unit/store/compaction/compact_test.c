@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a compaction frees what is stale and nothing else, during other requests. If it fails,
- * everything is as it was, and a later one can succeed. */
+/* Promise: a compaction frees only stale data, while requests continue. A failed compaction changes
+ * nothing, and a later one can succeed. */
 /* Tier: tsan */
 #include <errno.h>
 #include <stdio.h>
@@ -46,7 +46,7 @@ static void check_history(void)
 	}
 }
 
-TEST(merge_keeps_present_values_only)
+TEST(merge_keeps_only_live_values)
 {
 	write_history();
 	struct ary_stats before = store_test_stats(&store);
@@ -114,7 +114,7 @@ TEST(merged_file_has_the_documented_form)
 	ary_buf_release(&log);
 }
 
-TEST(removed_keys_do_not_return_after_many_runs)
+TEST(deleted_keys_stay_deleted_after_many_compactions)
 {
 	char key[16];
 
@@ -137,7 +137,7 @@ TEST(removed_keys_do_not_return_after_many_runs)
 	}
 }
 
-TEST(nothing_stale_changes_nothing)
+TEST(compaction_without_stale_data_changes_no_file)
 {
 	store.options.rotate_bytes = 600;
 	store_test_open(&store);
@@ -221,7 +221,7 @@ TEST(failed_sync_of_a_merge_changes_nothing)
 	expect_harmless(ARY_IO);
 }
 
-TEST(merge_that_cannot_be_cut_changes_nothing)
+TEST(failed_truncation_of_a_merge_changes_nothing)
 {
 	write_history();
 	fail_merge_file(FAULT_FILE_WRITE, ENOSPC, 1);
@@ -236,7 +236,7 @@ TEST(merge_file_that_cannot_be_created_changes_nothing)
 	expect_harmless(ARY_BUSY);
 }
 
-TEST(temporary_file_that_stays_is_overwritten_later)
+TEST(leftover_temporary_file_does_not_block_the_next_merge)
 {
 	write_history();
 	fail_merge_file(FAULT_FILE_WRITE, ENOSPC, 1);
@@ -287,17 +287,17 @@ static void fail_after_the_merge(enum fault_kind kind, bool after)
 	check_history();
 }
 
-TEST(failed_rename_is_not_built_upon)
+TEST(failed_rename_makes_the_store_read_only)
 {
 	fail_after_the_merge(FAULT_DIR_RENAME, false);
 }
 
-TEST(rename_whose_answer_is_lost_is_not_built_upon)
+TEST(rename_with_an_unknown_outcome_makes_the_store_read_only)
 {
 	fail_after_the_merge(FAULT_DIR_RENAME, true);
 }
 
-TEST(name_that_cannot_be_synced_is_not_built_upon)
+TEST(failed_directory_sync_makes_the_store_read_only)
 {
 	fail_after_the_merge(FAULT_DIR_SYNC, false);
 }
@@ -322,7 +322,7 @@ TEST(damaged_line_stops_a_merge)
 }
 
 /* Not one line of it is damaged; there are too few. */
-TEST(log_that_became_shorter_stops_a_merge)
+TEST(truncated_segment_stops_a_merge)
 {
 	write_history();
 	struct ary_buf log = file_read(store.path, "1.log");

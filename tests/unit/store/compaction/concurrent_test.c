@@ -110,7 +110,7 @@ TEST(writes_during_a_merge_are_kept)
 	}
 }
 
-TEST(running_compaction_can_be_watched)
+TEST(report_shows_a_running_compaction_and_then_its_result)
 {
 	struct ary_compaction_request request;
 	struct ary_compaction_report report;
@@ -130,7 +130,7 @@ TEST(running_compaction_can_be_watched)
 	assert_true(report.bytes_after < report.bytes_before);
 }
 
-TEST(second_caller_joins)
+TEST(later_requests_join_the_running_compaction)
 {
 	struct ary_compaction_request requests[3];
 

@@ -216,7 +216,7 @@ TEST(crash_before_any_call_of_a_compaction_changes_nothing)
 	check_snapshots(check_history);
 }
 
-TEST(crash_in_a_compaction_that_forgets_removals_changes_nothing)
+TEST(crash_in_a_compaction_that_purges_tombstones_changes_nothing)
 {
 	store.options.tombstone_ms = 0;
 	write_history();
@@ -307,12 +307,12 @@ static void lose_power_while_merging(enum ary_durability mode)
 	check_snapshots(check_prefix);
 }
 
-TEST(power_failure_under_never_shows_no_state_that_never_was)
+TEST(power_failure_in_mode_never_recovers_a_state_that_existed)
 {
 	lose_power_while_merging(ARY_DURABILITY_NEVER);
 }
 
-TEST(power_failure_under_interval_shows_no_state_that_never_was)
+TEST(power_failure_in_mode_interval_recovers_a_state_that_existed)
 {
 	lose_power_while_merging(ARY_DURABILITY_INTERVAL);
 }
@@ -329,7 +329,7 @@ static void fail_active_sync(struct store_test *test)
 }
 
 /* What the merge drops for the sake of later writes must be on disk first. */
-TEST(merge_does_not_count_when_what_it_rests_on_cannot_be_synced)
+TEST(merge_is_abandoned_if_the_active_segment_cannot_be_synced)
 {
 	store.options.durability = ARY_DURABILITY_NEVER;
 	store_test_open(&store);

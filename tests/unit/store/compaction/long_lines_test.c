@@ -24,7 +24,7 @@ static const char *value_of(int key, int version)
 	return value;
 }
 
-TEST(long_and_short_lines_survive_together)
+TEST(long_and_short_records_survive_in_the_merge_and_the_archive)
 {
 	static const char *const keys[KEYS] = {"a", "b", "c", "d", "e", "f"};
 	struct store_test *test = *state;

@@ -154,7 +154,7 @@ static void expect_versions(const char *key, const char *expected)
 	ary_history_close(history);
 }
 
-TEST(moved_value_is_not_archived_and_its_revision_still_means_its_batch)
+TEST(moved_value_is_not_archived_but_its_revision_stays_readable)
 {
 	struct ary_write other = {.op = ARY_WRITE_SET,
 				  .key = ary_bytes_of("q"),
@@ -197,7 +197,7 @@ TEST(parts_of_a_moved_value_are_not_archived_and_push_out_no_history)
 	expect_at("q", before, ARY_OK, "old");
 }
 
-TEST(parts_are_found_if_a_later_merge_has_their_set)
+TEST(moved_parts_are_not_archived_if_their_set_is_in_a_later_merge)
 {
 	struct ary_upload *upload = large_begin(test.store);
 
@@ -217,7 +217,7 @@ TEST(parts_are_found_if_a_later_merge_has_their_set)
 	assert_int_equal(count_records(ARY_OP_PART, ""), 0);
 }
 
-TEST(prefix_that_comes_back_shows_no_false_version)
+TEST(prefix_moved_away_and_back_shows_no_wrong_history)
 {
 	store_test_set(&test, "p/1", "archived");
 	uint64_t before = store_test_set(&test, "p/1", "moved");

@@ -27,7 +27,7 @@ static int setup(void **state)
 
 EACH(setup, store_test_teardown);
 
-TEST(only_the_log_that_pays_is_rewritten)
+TEST(only_the_segment_with_enough_stale_data_is_rewritten)
 {
 	uint64_t sums[5];
 	int count[5];
@@ -54,7 +54,7 @@ TEST(only_the_log_that_pays_is_rewritten)
 	}
 }
 
-TEST(log_that_does_not_pay_is_left_alone_unless_all_are_wanted)
+TEST(mostly_live_segment_is_rewritten_only_by_a_full_compaction)
 {
 	int count = logs_fill(&store, 'a');
 	logs_fill(&store, 'b');
@@ -73,7 +73,7 @@ TEST(log_that_does_not_pay_is_left_alone_unless_all_are_wanted)
 }
 
 /* Key a0 lies in a segment that stays as it is, so its tombstone must stay, too. */
-TEST(tombstone_stays_while_a_lower_log_may_hold_its_key)
+TEST(tombstone_stays_while_an_older_segment_may_hold_its_key)
 {
 	int a = logs_fill(&store, 'a');
 	int b = logs_fill(&store, 'b');
@@ -103,7 +103,7 @@ TEST(tombstone_stays_while_a_lower_log_may_hold_its_key)
 
 /* A segment whose values are all live needs no tombstones above it. A segment that a merge has
  * cleaned says so, also after the store was closed. */
-TEST(tombstones_above_clean_logs_go)
+TEST(tombstones_are_dropped_if_older_segments_have_no_stale_values)
 {
 	int a = logs_fill(&store, 'a');
 	int b = logs_fill(&store, 'b');
@@ -120,7 +120,7 @@ TEST(tombstones_above_clean_logs_go)
 	logs_expect(&store, 'd', 0, LOGS_KEYS, logs_value);
 }
 
-TEST(what_a_merge_cleaned_is_known_after_a_restart)
+TEST(tombstone_of_a_value_merged_before_a_restart_can_be_dropped)
 {
 	int a = logs_fill(&store, 'a');
 	logs_fill(&store, 'b');
@@ -169,7 +169,7 @@ static uint64_t find_cleaned(void)
 
 /* After a crash under `never` the numbers jump; no line has such a number before the next write,
  * and after another crash before it, later writes may have lower ones. */
-TEST(merge_is_not_clean_of_writes_to_come)
+TEST(cleaned_seq_of_a_merge_stays_below_future_writes)
 {
 	store_test_close(&store);
 	store.options.durability = ARY_DURABILITY_NEVER;
@@ -203,7 +203,7 @@ static int last_log(void)
 /* A merge has dropped a value because of a later line, and that line is lost with the end of the
  * last segment. If the merge did not state this dependency, the key would be gone as if it had been
  * removed. */
-TEST(lines_that_a_merge_took_into_account_are_missed)
+TEST(loss_of_records_that_a_merge_depends_on_fails_the_open)
 {
 	const char *words[3] = {"took those up to seq", "lines after it are gone", NULL};
 	char name[LOGS_NAME_BYTES];
@@ -228,7 +228,7 @@ TEST(lines_that_a_merge_took_into_account_are_missed)
 	logs_expect(&store, 'a', 0, a, logs_value);
 }
 
-TEST(neighbours_that_pay_become_one)
+TEST(adjacent_stale_segments_merge_into_one)
 {
 	int a = logs_fill(&store, 'a');
 	int b = logs_fill(&store, 'b');
@@ -257,7 +257,7 @@ TEST(neighbours_that_pay_become_one)
 
 /* A file that a merge has replaced may outlive the merge. It must never count as a segment
  * again. */
-TEST(file_that_outlives_its_merge_does_not_count)
+TEST(leftover_input_of_a_merge_is_not_replayed)
 {
 	int a = logs_fill(&store, 'a');
 	int b = logs_fill(&store, 'b');
@@ -288,7 +288,7 @@ TEST(file_that_outlives_its_merge_does_not_count)
 	logs_expect(&store, 'd', 0, d, logs_value);
 }
 
-TEST(log_that_is_missing_below_a_merge_is_damage)
+TEST(missing_segment_below_a_merge_is_damage)
 {
 	struct ary_error err;
 
@@ -307,7 +307,7 @@ TEST(log_that_is_missing_below_a_merge_is_damage)
 }
 
 /* However long a few keys are written again and again, there are few files. */
-TEST(logs_do_not_become_many)
+TEST(segment_count_stays_bounded_under_overwrites)
 {
 	store_test_close(&store);
 	store.options.compact_stale_bytes = 3000;
@@ -359,7 +359,7 @@ TEST(tombstones_do_not_pile_up)
 
 /* Otherwise one damaged segment that nobody reads would let all others grow until the disk is
  * full. */
-TEST(damaged_log_keeps_no_other_from_being_merged)
+TEST(damaged_segment_does_not_block_other_merges)
 {
 	int a = logs_fill(&store, 'a');
 	int b = logs_fill(&store, 'b');
@@ -384,7 +384,7 @@ TEST(damaged_log_keeps_no_other_from_being_merged)
 }
 
 /* After a merge that could not be read back, later compactions do nothing, and seal no segment. */
-TEST(no_log_is_sealed_when_no_merge_is_run_any_more)
+TEST(compaction_seals_no_segments_once_merges_are_disabled)
 {
 	int a = logs_fill(&store, 'a');
 	logs_set(&store, 'a', 1, a);
@@ -407,7 +407,7 @@ TEST(no_log_is_sealed_when_no_merge_is_run_any_more)
 }
 
 /* The same where they would become one with it. */
-TEST(damaged_log_keeps_no_neighbour_from_being_merged)
+TEST(damaged_segment_does_not_block_merging_its_neighbours)
 {
 	store_test_close(&store);
 	store.options.merge_bytes_max = 1 << 20;
@@ -432,7 +432,7 @@ TEST(damaged_log_keeps_no_neighbour_from_being_merged)
 
 /* The tombstones for values in a segment that cannot be merged stay, and are not copied again and
  * again. */
-TEST(tombstones_above_a_damaged_log_rest)
+TEST(tombstones_above_a_damaged_segment_are_not_rewritten_repeatedly)
 {
 	int a = logs_fill(&store, 'a');
 	int b = logs_fill(&store, 'b');

@@ -109,7 +109,7 @@ static void write_steps(const struct ary_pick *pick, char out[TEXT_BYTES])
 		snprintf(out + size, TEXT_BYTES - size, " too large: %zu", pick->too_large);
 }
 
-TEST(logs_that_pay_are_chosen)
+TEST(picker_chooses_the_segments_worth_merging)
 {
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		struct ary_pick pick;
@@ -126,7 +126,7 @@ TEST(logs_that_pay_are_chosen)
 	}
 }
 
-TEST(step_tells_what_it_keeps)
+TEST(planned_merge_counts_live_values_and_retained_tombstones_as_kept)
 {
 	static const struct ary_picker_segment logs[] = {
 		LOG(900, 100),

@@ -60,7 +60,7 @@ TEST(full_request_does_not_join_a_compaction_that_began_before_the_delete)
 	assert_false(store_has_text(test->path, SECRET));
 }
 
-TEST(large_value_that_is_still_read_fails_the_compaction)
+TEST(open_reader_of_a_deleted_large_value_fails_the_full_compaction)
 {
 	struct store_test *test = &leader.test;
 	struct ary_value value;
@@ -75,7 +75,7 @@ TEST(large_value_that_is_still_read_fails_the_compaction)
 	assert_int_equal(large_name(test->store, upload, "large"), ARY_OK);
 	ary_upload_close(upload);
 	assert_int_equal(ary_store_get(test->store, ary_bytes_of("large"), &value, NULL), ARY_OK);
-	/* A reader of a present value is no obstacle. */
+	/* A reader of a present value is not an obstacle. */
 	assert_int_equal(store_test_compact_full(test).status, ARY_OK);
 	store_test_remove(test, "large");
 	assert_int_equal(store_test_compact_full(test).status, ARY_BUSY);
@@ -105,7 +105,7 @@ static void delete_before_uncommitted_write(uint64_t wait_ms)
 	node_commit(&follower, seq);
 }
 
-TEST(log_that_cannot_be_sealed_fails_the_compaction)
+TEST(failed_seal_fails_the_full_compaction)
 {
 	delete_before_uncommitted_write(SHORT_WAIT_MS);
 	assert_int_equal(store_test_compact_full(&follower.test).status, ARY_BUSY);
@@ -116,7 +116,7 @@ TEST(log_that_cannot_be_sealed_fails_the_compaction)
 	assert_false(store_has_text(follower.test.path, SECRET));
 }
 
-TEST(follower_under_load_drops_the_value)
+TEST(follower_under_load_purges_the_deleted_value)
 {
 	struct ary_compaction_report report;
 

@@ -114,7 +114,7 @@ static void prepare_failing_merge(struct hold *merge)
 }
 
 /* Who wants more than the one that runs gets his own, however that ends. */
-TEST(full_compaction_follows_one_that_fails)
+TEST(queued_full_compaction_runs_after_a_failed_compaction)
 {
 	struct ary_compaction_report report;
 	struct hold merge;
@@ -138,7 +138,7 @@ TEST(full_compaction_follows_one_that_fails)
 }
 
 /* Nobody waits for the second one, and it comes all the same. */
-TEST(compaction_that_was_only_started_follows_one_that_fails)
+TEST(queued_compaction_without_a_waiter_runs_after_a_failed_compaction)
 {
 	struct ary_compaction_report report;
 	struct hold merge;
@@ -164,7 +164,7 @@ static void await_idle(struct ary_compaction_report *report)
 }
 
 /* Whether the thread has seen the one that was begun or not, it ends, and the next can begin. */
-TEST(compaction_that_is_cancelled_at_once_ends)
+TEST(immediate_cancel_leaves_the_compactor_usable)
 {
 	struct ary_compaction_report report;
 
@@ -178,7 +178,7 @@ TEST(compaction_that_is_cancelled_at_once_ends)
 	assert_int_equal(store_test_compact(&store).status, ARY_OK);
 }
 
-TEST(full_compaction_is_not_lost_beside_another)
+TEST(full_request_during_a_partial_compaction_is_not_lost)
 {
 	struct ary_compaction_report report;
 
@@ -192,7 +192,7 @@ TEST(full_compaction_is_not_lost_beside_another)
 	}
 }
 
-TEST(compaction_can_be_asked_about_when_others_followed_it)
+TEST(reports_of_recent_compactions_stay_available)
 {
 	struct ary_compaction_report report;
 	uint64_t first;
@@ -215,7 +215,7 @@ TEST(compaction_can_be_asked_about_when_others_followed_it)
 }
 
 /* At a byte a second the first one runs until it is cancelled. */
-TEST(compaction_that_is_to_follow_can_be_asked_about)
+TEST(queued_compaction_is_reported_as_running_until_cancelled)
 {
 	struct ary_compaction_report report;
 	uint64_t first;
@@ -240,7 +240,7 @@ TEST(compaction_that_is_to_follow_can_be_asked_about)
 
 /* A merge that the picker wants, but for which the disk has no space, is not tried again and
  * again. */
-TEST(compaction_that_finds_nothing_to_do_rests)
+TEST(compaction_without_disk_space_does_not_busy_loop)
 {
 	struct ary_compaction_report report;
 
@@ -275,7 +275,7 @@ static void write_many(char first, int count, const char *value)
 }
 
 /* Where much is stale that does not pay, a little more that does is worth it. */
-TEST(full_disk_waits_for_every_log_that_pays)
+TEST(full_disk_starts_a_compaction_once_a_segment_is_worth_merging)
 {
 	enum { VALUE_BYTES = 60000, LIVE = 25, STALE = 190, REMOVED = 19 };
 	static char value[VALUE_BYTES + 1];
@@ -308,7 +308,7 @@ TEST(full_disk_waits_for_every_log_that_pays)
 
 /* If the free space is not known in advance, each segment's merge is tried, and may fail with
  * ENOSPC. */
-TEST(log_that_does_not_fit_keeps_no_other_from_it)
+TEST(enospc_in_one_merge_does_not_block_other_merges)
 {
 	int a = logs_fill(&store, 'a');
 	logs_fill(&store, 'b');
@@ -334,7 +334,7 @@ TEST(log_that_does_not_fit_keeps_no_other_from_it)
 	}
 }
 
-TEST(merge_that_does_not_fit_is_not_begun)
+TEST(merge_larger_than_the_free_space_is_not_started)
 {
 	ary_compactor_stop(store.store);
 	store.store->options.history_ms = 0;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a compaction gives the disk its large files in steps, and no reader has to free a large
- * segment that a merge has replaced. */
+/* Promise: a compaction writes its large files back to disk in steps, and no reader has to free a
+ * large segment that a merge has replaced. */
 /* Tier: tsan */
 #include <errno.h>
 #include <pthread.h>
@@ -78,7 +78,7 @@ TEST(failed_writeback_ends_the_merge_and_changes_nothing)
 	expect_values(test);
 }
 
-TEST(failed_writeback_of_the_archive_ends_the_history_there)
+TEST(failed_archive_writeback_loses_history_but_no_value)
 {
 	struct store_test *test = *state;
 
@@ -107,7 +107,7 @@ static void note_close(void *context, enum fault_kind kind, const char *name)
 	ary_latch_open(&closing->latch);
 }
 
-TEST(last_reader_of_a_replaced_segment_does_not_close_it)
+TEST(last_reader_of_a_replaced_segment_does_not_close_the_file)
 {
 	struct store_test *test = *state;
 	struct ary_log_cursor cursor = {0};

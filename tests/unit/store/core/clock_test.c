@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: when the clock is set back, what had expired stays expired, whatever is lost or cannot
- * be written; and then time goes on by the clock as it is. */
+/* Promise: when the clock is set back, expired values stay expired, even if records are lost or
+ * cannot be written. Afterwards the store follows the corrected clock. */
 /* Tier: tsan */
 #include <stdio.h>
 
@@ -22,7 +22,7 @@ enum { MANY = 1000, WAIT_TRIES = 12000, WAIT_MS = 5 };
 
 /* Nothing can be written, and so no line says that they are over: who was told once is not told
  * otherwise, nor is anybody else, when the clock is set back. */
-TEST(clock_set_back_brings_nothing_back)
+TEST(clock_set_back_revives_no_expired_value)
 {
 	struct store_test *test = *state;
 
@@ -51,7 +51,7 @@ TEST(clock_set_back_brings_nothing_back)
 }
 
 /* Nobody but the one who was told knows that it has expired, as there is no line yet. */
-TEST(a_close_keeps_what_was_told)
+TEST(value_read_as_expired_stays_expired_after_a_restart)
 {
 	struct store_test *test = *state;
 
@@ -93,7 +93,7 @@ static void make_ahead(struct store_test *test)
 }
 
 /* What had expired gets its lines, all of them before the first one with an earlier time. */
-TEST(time_goes_on_after_a_clock_that_was_ahead)
+TEST(new_ttls_use_the_corrected_clock_after_a_clock_was_ahead)
 {
 	struct store_test *test = *state;
 	struct ary_write write = {.op = ARY_WRITE_SET,
@@ -119,7 +119,7 @@ TEST(time_goes_on_after_a_clock_that_was_ahead)
 }
 
 /* The lines are synced together with the result of a write that changes nothing. */
-TEST(followers_hear_what_had_expired)
+TEST(expiries_under_a_fast_clock_become_visible_to_watchers)
 {
 	struct store_test *test = *state;
 
@@ -132,7 +132,7 @@ TEST(followers_hear_what_had_expired)
 
 /* Whichever of those lines a crash leaves, nothing that had expired is there. Nor is it for a
  * process that only reads. */
-TEST(a_crash_between_the_lines_brings_nothing_back)
+TEST(crash_between_expire_records_revives_no_value)
 {
 	struct store_test *test = *state;
 
@@ -160,7 +160,7 @@ TEST(a_crash_between_the_lines_brings_nothing_back)
 }
 
 /* Until the lines can be stored, the store's time stands still. */
-TEST(full_disk_holds_the_clock)
+TEST(store_time_does_not_go_back_until_expire_records_fit_on_disk)
 {
 	struct store_test *test = *state;
 	struct ary_write write = {.op = ARY_WRITE_SET, .key = ary_bytes_of("new")};
@@ -184,7 +184,7 @@ TEST(full_disk_holds_the_clock)
 }
 
 /* Values that end an hour after NOW_MS, when a clock that was right is set back by five hours. */
-TEST(a_clock_set_back_keeps_nothing_alive)
+TEST(clock_set_back_extends_no_ttl)
 {
 	static const uint64_t HOUR_MS = 3600000;
 	struct store_test *test = *state;

@@ -175,7 +175,7 @@ static void count_up(void *context)
 		worker->failed += !increment();
 }
 
-TEST(conditional_increments_sum_up)
+TEST(compare_and_swap_increments_lose_no_update)
 {
 	char sum[32];
 
@@ -218,7 +218,7 @@ TEST(lists_stats_and_compactions_run_beside_writes)
 	assert_int_equal(store_test_stats(&store).keys, THREADS * ROUNDS);
 }
 
-TEST(full_queue_is_busy_and_empties)
+TEST(full_queue_returns_busy_and_then_drains)
 {
 	struct write_batch *batch = write_batch_create();
 	size_t counts[2] = {0, 0};

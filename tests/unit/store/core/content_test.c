@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: what is said of a value when it is written (type, coding, metadata, hash, end) comes
- * back with it, byte for byte, after a restart and a compaction too; what cannot be said is
- * refused; and a value whose time is over is not there from that very millisecond on, whoever sets
- * the clock back. */
+/* Promise: a value's attributes (type, encoding, metadata, digest, expiry) are returned byte for
+ * byte, also after a restart and a compaction. Invalid attributes are refused. A value is gone from
+ * the millisecond of its expiry, even if the clock is then set back. */
 /* Tier: tsan */
 #include <string.h>
 
@@ -50,7 +49,7 @@ static void expect_content(struct store_test *test, const struct ary_write *writ
 	ary_value_release(&value);
 }
 
-TEST(all_that_is_said_comes_back)
+TEST(value_attributes_survive_restart_and_compaction)
 {
 	struct store_test *test = *state;
 	struct ary_write write = sample;
@@ -88,7 +87,7 @@ struct refusal {
 	const char *word;
 };
 
-TEST(what_cannot_be_said_is_refused)
+TEST(invalid_attributes_are_refused)
 {
 	static const uint8_t text[ARY_META_BYTES_MAX + 1] = {'{'};
 	const struct refusal rows[] = {
@@ -125,7 +124,7 @@ static void set_clocks(struct store_test *test, uint64_t wall_ms)
 	fault_env_hold_clock(test->faults, true);
 }
 
-TEST(lifetime_begins_at_the_commit)
+TEST(ttl_begins_at_the_commit)
 {
 	struct store_test *test = *state;
 	struct ary_write write = {.op = ARY_WRITE_SET, .key = ary_bytes_of("k"), .ttl_ms = 1500};
@@ -143,7 +142,7 @@ TEST(lifetime_begins_at_the_commit)
 	expect_content(test, &write);
 }
 
-TEST(value_is_gone_at_its_millisecond)
+TEST(value_expires_at_its_exact_millisecond)
 {
 	struct store_test *test = *state;
 	struct ary_write write = {.op = ARY_WRITE_SET,

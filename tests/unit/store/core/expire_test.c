@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a value whose TTL is over gets an Expire line in the log, by itself or in the next group
- * of writes, and from its millisecond on counts as gone in every way: for reads, lists and
- * preconditions, before that line is there, when it cannot be written, and after a restart. */
+/* Promise: an expired value gets an Expire record, alone or in the next group commit. From the
+ * millisecond of its expiry it is missing for reads, lists and preconditions: before that record
+ * exists, if the record cannot be written, and after a restart. */
 /* Tier: tsan */
 #include <stdio.h>
 #include <string.h>
@@ -41,7 +41,7 @@ static void await_expired(struct store_test *test, uint64_t count)
 	assert_int_equal(store_test_stats(test).expired, count);
 }
 
-TEST(value_ends_without_any_write)
+TEST(idle_store_writes_an_expire_record)
 {
 	struct store_test *test = *state;
 	struct ary_write write = set_until("k", 0);
@@ -71,7 +71,7 @@ TEST(value_ends_without_any_write)
 }
 
 /* More than one group ends, so that some have no line yet when they are asked for. */
-TEST(what_is_over_is_gone_before_its_line)
+TEST(expired_value_is_hidden_before_its_expire_record_exists)
 {
 	struct store_test *test = *state;
 	char key[16];
@@ -97,7 +97,7 @@ TEST(what_is_over_is_gone_before_its_line)
 	assert_int_equal(store_test_stats(test).keys_with_expiry, 1);
 }
 
-TEST(conditions_find_no_value)
+TEST(preconditions_treat_an_expired_value_as_missing)
 {
 	struct store_test *test = *state;
 	struct ary_write first = set_until("k", NOW_MS + 10);
@@ -135,7 +135,7 @@ TEST(conditions_find_no_value)
 }
 
 /* A value that is over when it is written is as good as a removal. */
-TEST(value_written_already_expired_was_never_there)
+TEST(writing_an_already_expired_value_acts_as_a_delete)
 {
 	struct store_test *test = *state;
 	struct ary_write late = set_until("k", 1);
@@ -151,7 +151,7 @@ TEST(value_written_already_expired_was_never_there)
 	store_test_expect(test, "k", NULL);
 }
 
-TEST(what_ended_while_closed_is_gone_at_once)
+TEST(value_that_expired_while_closed_is_gone_at_open)
 {
 	struct store_test *test = *state;
 
@@ -179,7 +179,7 @@ TEST(what_ended_while_closed_is_gone_at_once)
 }
 
 /* An Expire line hides the older values of its key, in whichever segment they are. */
-TEST(nothing_comes_back_by_a_compaction)
+TEST(compaction_revives_no_older_value_of_an_expired_key)
 {
 	struct store_test *test = *state;
 
@@ -207,7 +207,7 @@ TEST(nothing_comes_back_by_a_compaction)
 	store_test_expect_filled(test, 20);
 }
 
-TEST(read_only_store_ends_nothing_and_rests)
+TEST(read_only_store_hides_expired_values_without_writing)
 {
 	struct store_test *test = *state;
 	struct ary_write failed = set_until("other", 0);
@@ -246,7 +246,7 @@ static void await_look(struct store_test *test)
 
 /* Values that end one after the other, while the clock by which the store waits stands still: they
  * share one group, and one sync, once it goes on. */
-TEST(expiries_share_a_group)
+TEST(nearby_expiries_share_one_group_commit)
 {
 	struct store_test *test = *state;
 	char key[16];
@@ -289,7 +289,7 @@ static void end_another(void *context, enum fault_kind kind, const char *name)
 }
 
 /* What ends during the sync of the group before waits for others as that did. */
-TEST(what_ends_during_a_sync_waits_too)
+TEST(expiry_during_a_sync_also_waits_to_be_batched)
 {
 	struct store_test *test = *state;
 
@@ -308,7 +308,7 @@ TEST(what_ends_during_a_sync_waits_too)
 
 /* A group that comes anyway takes along what is over, and what is over when the store is opened
  * waits for nothing. */
-TEST(ends_wait_for_no_group_that_comes_anyway)
+TEST(expire_records_join_the_next_group_commit)
 {
 	struct store_test *test = *state;
 
@@ -331,7 +331,7 @@ TEST(ends_wait_for_no_group_that_comes_anyway)
 }
 
 /* Who only reads leaves the log alone, and is answered as anybody else. */
-TEST(who_reads_only_ends_nothing)
+TEST(no_expiry_writes_option_hides_values_without_writing)
 {
 	struct store_test *test = *state;
 
@@ -364,7 +364,7 @@ TEST(who_reads_only_ends_nothing)
 }
 
 /* Where the lines do not fit, a removal may; they are tried again later. */
-TEST(full_disk_takes_removals_first)
+TEST(full_disk_accepts_a_delete_and_defers_expire_records)
 {
 	struct store_test *test = *state;
 	char key[16];
@@ -389,7 +389,7 @@ TEST(full_disk_takes_removals_first)
 }
 
 /* Each try for memory fails in turn: the write is refused as a whole, or stored with its end. */
-TEST(memory_that_is_out_leaves_no_half)
+TEST(out_of_memory_never_stores_a_value_without_its_ttl)
 {
 	struct store_test *test = *state;
 	enum ary_status status = ARY_NO_MEMORY;

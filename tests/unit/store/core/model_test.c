@@ -422,7 +422,7 @@ static uint64_t stable_live_bytes(void)
 /* What counts as live does not depend on whether it was counted or replayed. */
 static void step_reopen(bool kill)
 {
-	/* A copy of files that a compaction is changing is no state that a kill could leave. */
+	/* A copy of files that a compaction is changing is not a state that a kill leaves. */
 	bool is_stable = kill || draw(2) == 0;
 	write_aside();
 	uint64_t live_bytes = is_stable ? stable_live_bytes() : 0;
@@ -465,7 +465,7 @@ static void step(void)
 		step_reopen(choice < 995);
 }
 
-TEST(store_answers_as_a_map_would)
+TEST(random_operations_match_a_map_model)
 {
 	read_seed();
 	store_test_begin(&store);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: uploads, readers, small writes and compactions go on beside each other; whoever reads a
- * large value reads one that was written, whole, and at the end nothing stale is left behind.
- * Parts that wait neither hold small writes up nor take their room, and none is turned away. Of
- * parts that wait at a time none is stored without the one before it. */
+/* Promise: uploads, reads, small writes and compactions run concurrently. A reader gets a complete
+ * value that was written, and no stale data is left at the end. Queued parts neither delay small
+ * writes nor take their queue space, and are not refused for a full queue. No part is stored
+ * without its predecessor. */
 /* Tier: tsan */
 #include <errno.h>
 #include <stdatomic.h>
@@ -160,7 +160,7 @@ static void join(struct worker *worker)
 		fail_msg("worker %u: %s", worker->number, worker->failure);
 }
 
-TEST(all_go_on_beside_each_other)
+TEST(concurrent_uploads_reads_and_compactions_keep_values_intact)
 {
 	static struct worker writers[WRITERS];
 	static struct worker readers[READERS];
@@ -227,7 +227,7 @@ static void add_parts(struct write_batch *batch, struct ary_upload *uploads[UPLO
 	}
 }
 
-TEST(parts_that_wait_leave_small_writes_alone)
+TEST(queued_parts_do_not_delay_or_crowd_out_small_writes)
 {
 	struct write_batch *batch = write_batch_create();
 	struct ary_upload *uploads[UPLOADS];
@@ -282,7 +282,7 @@ enum { PARTS = 5 };
 
 /* Parts need not wait for each other; those behind one that failed are refused, and may come again
  * as that one may. */
-TEST(parts_behind_one_that_failed_are_refused)
+TEST(parts_after_a_failed_part_are_refused_and_can_be_resent)
 {
 	struct write_batch *batch = write_batch_create();
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a large value comes back byte for byte, whole and in ranges, however its store ended;
- * nothing of it is seen before its Set; what no present Set names is stale, and goes. Who reads a
- * value reads that one to its end, whatever becomes of its key. */
+/* Promise: a large value is read back byte for byte, whole and in ranges, after a close or a kill.
+ * It is invisible before its Set. Parts without a live Set are stale, and compaction drops them. An
+ * open reader keeps its value, even if the key is overwritten or deleted. */
 /* Tier: tsan */
 #include <errno.h>
 #include <stdio.h>
@@ -62,7 +62,7 @@ static unsigned count_in_logs(struct store_test *test, const char *word)
 	return count;
 }
 
-TEST(every_size_comes_back_however_the_store_ended)
+TEST(values_of_every_size_survive_close_kill_and_compaction)
 {
 	static const uint64_t sizes[] = {1, PART - 1, PART, PART + 1, 3 * PART, 3 * PART + 7, 5000};
 	enum { SIZES = sizeof(sizes) / sizeof(sizes[0]) };
@@ -108,7 +108,7 @@ static unsigned long first_upload(struct store_test *test)
 }
 
 /* The open takes the value from SNAPSHOT, and reads only the last segment. */
-TEST(a_line_for_parts_of_a_listed_value_is_refused)
+TEST(record_reusing_an_upload_from_the_hint_file_fails_the_open)
 {
 	static const struct {
 		const char *begin;
@@ -175,7 +175,7 @@ TEST(a_line_that_was_edited_into_a_large_value_is_damage)
 	ary_buf_release(&line);
 }
 
-TEST(a_range_reads_its_parts_only)
+TEST(range_read_reads_only_the_needed_part)
 {
 	struct store_test *test = *state;
 	struct ary_value value;
@@ -195,7 +195,7 @@ TEST(a_range_reads_its_parts_only)
 }
 
 /* A short value is read by the same call. */
-TEST(a_value_of_one_line_is_read_in_ranges_too)
+TEST(small_value_supports_range_reads)
 {
 	struct store_test *test = *state;
 	struct ary_value value;
@@ -210,7 +210,7 @@ TEST(a_value_of_one_line_is_read_in_ranges_too)
 	ary_value_release(&value);
 }
 
-TEST(nothing_is_seen_before_the_set)
+TEST(upload_is_invisible_until_its_final_set)
 {
 	struct store_test *test = *state;
 
@@ -228,7 +228,7 @@ TEST(nothing_is_seen_before_the_set)
 }
 
 /* A precondition that does not hold leaves the upload as it was, so that it may be tried again. */
-TEST(conditions_are_decided_at_the_set)
+TEST(preconditions_are_checked_at_the_final_set)
 {
 	struct store_test *test = *state;
 	struct ary_upload *upload = large_begin(test->store);
@@ -252,7 +252,7 @@ TEST(conditions_are_decided_at_the_set)
 	large_expect(test->store, "k", 1, 250);
 }
 
-TEST(what_is_not_in_order_is_refused)
+TEST(invalid_or_oversized_upload_steps_are_refused)
 {
 	struct store_test *test = *state;
 	struct ary_upload *upload = large_begin(test->store);
@@ -308,7 +308,7 @@ static void end_upload(struct store_test *test, struct ary_upload *upload, enum 
 	ary_upload_close(upload);
 }
 
-TEST(parts_without_a_value_are_stale)
+TEST(orphaned_parts_count_as_stale)
 {
 	static const enum way ways[] = {NEVER_NAMED, REMOVED, REPLACED, REMOVED_UNDER_ITS_UPLOAD};
 	struct store_test *test = *state;
@@ -326,7 +326,7 @@ TEST(parts_without_a_value_are_stale)
 	store_test_expect(test, "other", "stays");
 }
 
-TEST(a_large_value_replaces_a_large_one)
+TEST(overwritten_large_value_loses_its_parts_at_compaction)
 {
 	struct store_test *test = *state;
 
@@ -367,7 +367,7 @@ TEST(the_table_shrinks_and_finds_the_values_that_remain)
 }
 
 /* However far an upload was when the process ended, nothing of it is left but stale bytes. */
-TEST(an_upload_ends_with_its_process)
+TEST(unfinished_upload_is_stale_after_a_restart)
 {
 	struct store_test *test = *state;
 
@@ -384,7 +384,7 @@ TEST(an_upload_ends_with_its_process)
 	}
 }
 
-TEST(an_upload_goes_on_over_compactions)
+TEST(upload_in_progress_survives_compactions)
 {
 	struct store_test *test = *state;
 
@@ -407,7 +407,7 @@ TEST(an_upload_goes_on_over_compactions)
 	large_expect(test->store, "k", 7, 10 * PART);
 }
 
-TEST(a_reader_keeps_its_value)
+TEST(open_reader_keeps_its_value_through_overwrite_and_compaction)
 {
 	struct store_test *test = *state;
 	struct ary_value value;
@@ -432,7 +432,7 @@ TEST(a_reader_keeps_its_value)
 }
 
 /* A full disk in the middle: the part is not stored, may come again, and the value is right. */
-TEST(a_part_that_finds_no_space_can_come_again)
+TEST(part_can_be_retried_after_enospc)
 {
 	struct store_test *test = *state;
 	struct ary_upload *upload = large_begin(test->store);
@@ -490,7 +490,7 @@ static uint32_t work_on(struct store_test *test, bool *unsure_out)
 }
 
 /* Whichever call fails, once or for ever: the value is one of those that were set, and whole. */
-TEST(a_call_that_fails_leaves_a_whole_value)
+TEST(any_io_failure_leaves_a_complete_old_or_new_value)
 {
 	static const enum fault_kind kinds[] = {FAULT_FILE_WRITE,   FAULT_FILE_SYNC,
 						FAULT_DIR_SYNC,	    FAULT_FILE_CREATE,
@@ -533,7 +533,7 @@ TEST(a_call_that_fails_leaves_a_whole_value)
 	assert_true(fired > 100);
 }
 
-TEST(memory_that_is_out_costs_no_part)
+TEST(part_can_be_retried_after_out_of_memory)
 {
 	struct store_test *test = *state;
 	unsigned refused = 0;
@@ -560,7 +560,7 @@ TEST(memory_that_is_out_costs_no_part)
 }
 
 /* A part that the disk has damaged is never given out, and verifying finds it. */
-TEST(a_damaged_part_is_told)
+TEST(damaged_part_is_reported_as_corrupt)
 {
 	struct store_test *test = *state;
 	struct ary_value value;

@@ -36,7 +36,7 @@ static void expect_survivors(struct store_test *test, uint64_t index_bytes_max)
 		store_test_expect(test, key_of(i), "v");
 }
 
-TEST(memory_follows_the_keys_that_exist)
+TEST(index_memory_shrinks_after_deletes)
 {
 	struct store_test *test = *state;
 
@@ -52,7 +52,7 @@ TEST(memory_follows_the_keys_that_exist)
 	expect_survivors(test, full_bytes * 2 / 3);
 }
 
-TEST(memory_follows_the_keys_on_a_follower)
+TEST(index_memory_shrinks_after_deletes_on_a_follower)
 {
 	static struct node leader;
 	static struct node follower;

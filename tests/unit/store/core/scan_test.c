@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a scan looks at a bounded number of keys, whether or not they are there for who asks,
- * tells where it stopped, and goes on from there to the end, in either direction. */
+/* Promise: a scan examines a bounded number of keys, including keys hidden from the caller. It
+ * reports where it stopped, and can resume there, in either direction. */
 /* Tier: tsan */
 #include <stdio.h>
 #include <string.h>
@@ -67,7 +67,7 @@ static void expect_last(const struct ary_scanned *scanned, const char *key)
 	assert_true(ary_bytes_equal(ary_buf_view(&scanned->last), ary_bytes_of(key)));
 }
 
-TEST(a_scan_stops_and_goes_on)
+TEST(scan_stops_at_its_key_limit_and_can_resume)
 {
 	struct store_test *test = *state;
 	struct visited visited = {.end_after = SIZE_MAX};
@@ -99,7 +99,7 @@ TEST(a_scan_stops_and_goes_on)
 	ary_buf_release(&scanned.last);
 }
 
-TEST(a_scan_backwards_stops_too)
+TEST(reverse_scan_stops_at_its_key_limit)
 {
 	struct store_test *test = *state;
 	struct visited visited = {.end_after = SIZE_MAX};
@@ -115,7 +115,7 @@ TEST(a_scan_backwards_stops_too)
 	ary_buf_release(&scanned.last);
 }
 
-TEST(who_has_enough_ends_it_before)
+TEST(scan_ended_by_its_visitor_is_not_marked_as_truncated)
 {
 	struct store_test *test = *state;
 	struct visited visited = {.end_after = 1};
@@ -178,7 +178,7 @@ TEST(many_prefixes_are_scanned_in_steps)
 	ary_prefixes_release(&only);
 }
 
-TEST(memory_that_is_out_is_told)
+TEST(out_of_memory_is_reported)
 {
 	struct store_test *test = *state;
 	struct visited visited = {.end_after = SIZE_MAX};

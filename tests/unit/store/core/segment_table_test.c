@@ -49,7 +49,7 @@ static struct ary_segment_entry *append(uint64_t number)
 	return ary_segment_table_append(&logs, make_segment(number));
 }
 
-TEST(empty_table_has_no_last_log)
+TEST(empty_table_has_no_segments)
 {
 	struct ary_segment_table_sum sum;
 
@@ -61,7 +61,7 @@ TEST(empty_table_has_no_last_log)
 	assert_int_equal(ary_segment_table_stale_bytes(&logs, UINT64_MAX, NULL), 0);
 }
 
-TEST(logs_are_found_by_slot)
+TEST(segments_are_found_by_slot)
 {
 	struct ary_segment_entry *made[MANY];
 
@@ -80,7 +80,7 @@ TEST(logs_are_found_by_slot)
 	assert_null(ary_segment_table_find(&logs, MANY));
 }
 
-TEST(merge_replaces_a_prefix)
+TEST(merged_segment_replaces_its_inputs)
 {
 	for (uint64_t i = 0; i < 5; i++)
 		append(i);
@@ -111,7 +111,7 @@ static void merge_into(size_t at, size_t count, uint64_t number)
 	ary_segment_table_replace(&logs, logs.ordered[at], count, merge);
 }
 
-TEST(table_follows_the_segments_that_exist)
+TEST(table_capacity_shrinks_after_merges)
 {
 	enum { ROUNDS = 10 };
 	uint32_t gone[ROUNDS];
@@ -131,7 +131,7 @@ TEST(table_follows_the_segments_that_exist)
 	}
 }
 
-TEST(slots_wrap_and_skip_those_in_use)
+TEST(slot_numbers_wrap_and_skip_used_slots)
 {
 	const struct ary_segment_entry *first = append(0);
 	struct ary_segment_entry *merge = ARY_NEW(struct ary_segment_entry);
@@ -150,7 +150,7 @@ TEST(slots_wrap_and_skip_those_in_use)
 }
 
 /* A cache evicts until the live bytes fall, so they must fall during a merge too. */
-TEST(removal_of_a_moved_record_counts_before_the_merge_ends)
+TEST(delete_during_a_merge_lowers_the_live_bytes_at_once)
 {
 	struct ary_segment_table_sum sum;
 	struct ary_segment_entry *input = append(0);
@@ -171,7 +171,7 @@ TEST(removal_of_a_moved_record_counts_before_the_merge_ends)
 }
 
 /* A reader with a reference to a segment may read it after it has left the table. */
-TEST(reader_keeps_its_segment)
+TEST(referenced_segment_stays_readable_after_replacement)
 {
 	struct ary_buf line = {0};
 
@@ -190,7 +190,7 @@ TEST(reader_keeps_its_segment)
 	ary_buf_release(&line);
 }
 
-TEST(stale_is_what_is_neither_live_nor_overhead)
+TEST(stale_bytes_exclude_live_bytes_and_overhead)
 {
 	struct ary_segment_table_sum sum;
 

@@ -126,7 +126,7 @@ static void expect_corrupt(const char *word)
 	assert_non_null(strstr(err.text, word));
 }
 
-TEST(empty_folder_has_no_logs)
+TEST(empty_folder_has_no_segments)
 {
 	struct ary_inventory inventory;
 
@@ -138,7 +138,7 @@ TEST(empty_folder_has_no_logs)
 	ary_inventory_release(&inventory);
 }
 
-TEST(logs_rise_by_number)
+TEST(segments_are_sorted_numerically)
 {
 	struct ary_inventory inventory;
 
@@ -169,7 +169,7 @@ static enum ary_status check_merges(size_t last)
 }
 
 /* Segments 1, 2 and 3 are merges. Segment 2 was merged last, and knows the others. */
-TEST(last_merge_knows_the_others)
+TEST(last_merge_detects_outdated_copies_of_other_merged_segments)
 {
 	make_log(0, false);
 	uint64_t first = make_counted(1, 20, 4, 0);
@@ -185,7 +185,7 @@ TEST(last_merge_knows_the_others)
 	assert_int_equal(check_merges(2), ARY_OK);
 }
 
-TEST(highest_base_counts)
+TEST(highest_base_segment_makes_lower_segments_obsolete)
 {
 	struct ary_inventory inventory;
 
@@ -207,7 +207,7 @@ TEST(highest_base_counts)
 }
 
 /* Whatever a crash has left of the files that a merge stands for, it is left over. */
-TEST(merge_stands_for_its_range)
+TEST(merged_segment_makes_its_inputs_obsolete)
 {
 	struct ary_inventory inventory;
 
@@ -236,7 +236,7 @@ TEST(merge_stands_for_its_range)
 }
 
 /* What a merge that is itself left over says counts no more: not its base either. */
-TEST(merge_below_a_merge_is_left_over)
+TEST(merge_covered_by_a_later_merge_is_obsolete)
 {
 	struct ary_inventory inventory;
 
@@ -270,7 +270,7 @@ TEST(gap_below_a_merge_is_damage)
 }
 
 /* A merge that claims to replace higher segments has no meaning, and stands only for itself. */
-TEST(merge_of_later_logs_is_none)
+TEST(merge_that_claims_higher_segments_replaces_none)
 {
 	struct ary_inventory inventory;
 
@@ -282,28 +282,28 @@ TEST(merge_of_later_logs_is_none)
 	ary_inventory_release(&inventory);
 }
 
-TEST(gap_is_damage)
+TEST(gap_in_segment_numbers_is_damage)
 {
 	make_log(0, false);
 	make_log(2, false);
 	expect_corrupt("1.log");
 }
 
-TEST(gap_behind_a_base_is_damage)
+TEST(gap_after_a_base_segment_is_damage)
 {
 	make_log(4, true);
 	make_log(6, false);
 	expect_corrupt("5.log");
 }
 
-TEST(missing_first_log_is_damage)
+TEST(missing_first_segment_is_damage)
 {
 	make_log(1, false);
 	expect_corrupt("0.log");
 }
 
 /* A Base line that is damaged, or another segment's, does not count. */
-TEST(base_that_is_not_intact_is_none)
+TEST(damaged_or_misplaced_base_record_is_not_trusted)
 {
 	make_log(3, true);
 	file_flip(tmpdir.path, "3.log", 10, 0x01);
@@ -316,7 +316,7 @@ TEST(base_that_is_not_intact_is_none)
 	ary_buf_release(&bytes);
 }
 
-TEST(other_names_are_told_apart)
+TEST(cleanup_removes_temporary_files_and_keeps_foreign_files)
 {
 	struct ary_inventory inventory;
 
@@ -338,7 +338,7 @@ TEST(other_names_are_told_apart)
 	ary_inventory_release(&inventory);
 }
 
-TEST(failures_are_answered)
+TEST(load_reports_io_errors_and_out_of_memory)
 {
 	static const enum fault_kind kinds[] = {FAULT_DIR_LIST, FAULT_FILE_OPEN, FAULT_FILE_SIZE,
 						FAULT_FILE_READ};
@@ -385,7 +385,7 @@ TEST(merge_is_not_overlooked_when_memory_is_out)
 	ary_inventory_release(&inventory);
 }
 
-TEST(cleaning_that_fails_is_answered)
+TEST(failed_cleanup_returns_its_error)
 {
 	struct ary_inventory inventory;
 

@@ -52,7 +52,7 @@ static void put_term(const char *body)
 	sim_disk_put(&sim.disk, "../TERM", ary_bytes_of(line));
 }
 
-TEST(missing_files_say_nothing)
+TEST(missing_files_read_as_zero_vote_and_identity)
 {
 	struct ary_vote vote = {.term = 1};
 	struct ary_node node = {.id = 1};
@@ -62,7 +62,7 @@ TEST(missing_files_say_nothing)
 	assert_int_equal(vote.term + vote.voted_for + node.id + node.cluster, 0);
 }
 
-TEST(what_was_stored_last_comes_back)
+TEST(vote_and_identity_round_trip)
 {
 	static const struct ary_vote votes[] = {{1, 0}, {1, 7}, {ARY_SEQ_MAX, ARY_SEQ_MAX}};
 	static const struct ary_node nodes[] = {{1, 0, false, false, 0, 0, 0},
@@ -92,7 +92,7 @@ TEST(what_was_stored_last_comes_back)
 	}
 }
 
-TEST(a_left_over_file_is_no_obstacle)
+TEST(leftover_temporary_file_does_not_block_a_vote)
 {
 	const struct ary_vote vote = {.term = 3};
 	struct ary_vote read;
@@ -105,7 +105,7 @@ TEST(a_left_over_file_is_no_obstacle)
 }
 
 /* Each bit is flipped, and the file is cut off at each byte. */
-TEST(damage_is_told)
+TEST(flipped_or_truncated_term_file_is_reported_as_corrupt)
 {
 	const struct ary_vote vote = {.term = 5, .voted_for = 7};
 	struct ary_vote read;
@@ -125,7 +125,7 @@ TEST(damage_is_told)
 	}
 }
 
-TEST(a_later_version_may_say_more)
+TEST(unknown_fields_are_ignored)
 {
 	struct ary_vote vote;
 
@@ -135,7 +135,7 @@ TEST(a_later_version_may_say_more)
 	assert_int_equal(vote.voted_for, 7);
 }
 
-TEST(other_contents_are_refused)
+TEST(malformed_term_file_is_refused)
 {
 	static const char *const bodies[] = {
 		"{\"term\":6",
@@ -168,7 +168,7 @@ static enum sim_verdict fail_one(void *context, struct sim_call *call)
 }
 
 /* Whichever call fails, the node has the old vote or the new one. */
-TEST(a_failure_damages_no_vote)
+TEST(failed_write_leaves_the_old_or_the_new_vote)
 {
 	const struct ary_vote old = {.term = 5, .voted_for = 7};
 	const struct ary_vote new = {.term = 6, .voted_for = 8};
@@ -198,7 +198,7 @@ static enum sim_verdict skip_names(void *context, struct sim_call *call)
 }
 
 /* A process is killed before the name of TERM is stored. The next one acts on what it reads. */
-TEST(a_vote_that_was_read_is_durable)
+TEST(reading_a_vote_makes_its_file_durable)
 {
 	const struct ary_vote vote = {.term = 5, .voted_for = 7};
 	struct ary_vote read;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a line whose checksum is right is refused all the same where no log has such a line, in
- * words that say what is wrong; and a write that no line could hold is refused before it is one. */
+/* Promise: a record with a valid checksum is still refused where the format does not allow it, and
+ * the error names the defect. A write that no record could hold is refused before it reaches the
+ * log. */
 /* Tier: tsan */
 #include <string.h>
 
@@ -119,7 +120,7 @@ TEST(misplaced_lines_are_refused)
 		expect_damage(*state, &rows[i]);
 }
 
-TEST(lines_that_no_cluster_writes_are_refused)
+TEST(invalid_raft_records_are_refused)
 {
 	struct store_test *test = *state;
 
@@ -182,7 +183,7 @@ static void note_bad_log(void *context, const struct ary_segment_report *log)
 }
 
 /* Of several Sets that lack parts, those are told that are still their key's value, in order. */
-TEST(each_value_that_lacks_parts_is_told)
+TEST(verify_reports_each_live_value_that_lacks_parts)
 {
 	struct store_test *test = *state;
 	struct ary_buf lines = {0};
@@ -205,7 +206,7 @@ TEST(each_value_that_lacks_parts_is_told)
 }
 
 /* The numbers add up, and a part is shorter: an open does not look, verifying and reading do. */
-TEST(a_part_of_another_size_is_told)
+TEST(wrong_part_size_fails_verify_and_read)
 {
 	struct store_test *test = *state;
 	struct ary_buf lines = {0};
@@ -247,7 +248,7 @@ static void make_log_of_key(struct store_test *test, const char *key, size_t siz
 }
 
 /* The longest key that the index holds is read, one byte more is refused. */
-TEST(key_beyond_the_index_is_refused)
+TEST(key_too_long_for_the_index_is_refused)
 {
 	static char key[ARY_INDEX_KEY_BYTES_MAX + 2];
 	const char *words[3] = {"0.log", "seq 2: the key is too long", NULL};

@@ -94,7 +94,7 @@ static void read_all_the_time(void *context)
 		reader->resumptions++;
 }
 
-TEST(readers_follow_writes_and_compactions)
+TEST(watchers_stay_consistent_during_writes_and_compactions)
 {
 	static struct reader readers[READERS];
 	static struct change_writer writer;

@@ -98,12 +98,12 @@ static void expect(uint64_t after, const char *prefix, const char *expected)
 	ary_feed_close(feed);
 }
 
-TEST(empty_store_has_a_mark)
+TEST(feed_of_an_empty_store_sends_only_a_mark)
 {
 	expect(0, "", "mark ");
 }
 
-TEST(new_reader_gets_what_exists)
+TEST(first_sync_sends_the_live_keys_of_its_prefix)
 {
 	store_test_set(&store, "a", "1");
 	store_test_set(&store, "b", "1");
@@ -117,7 +117,7 @@ TEST(new_reader_gets_what_exists)
 	expect(0, "", "+a=2 +ab=3 mark ");
 }
 
-TEST(a_change_that_is_put_back_comes_again)
+TEST(pushed_back_change_is_delivered_again)
 {
 	uint64_t first = store_test_set(&store, "a", "1");
 	store_test_set(&store, "b", "1");
@@ -134,7 +134,7 @@ TEST(a_change_that_is_put_back_comes_again)
 	}
 }
 
-TEST(reader_goes_on_where_it_was)
+TEST(resumed_feed_sends_only_later_changes)
 {
 	store_test_set(&store, "a", "1");
 	uint64_t after = store_test_set(&store, "b", "1");
@@ -153,7 +153,7 @@ TEST(reader_goes_on_where_it_was)
 	expect(after, "", "+c=1 -a mark ");
 }
 
-TEST(unknown_seq_begins_again)
+TEST(resume_from_a_future_seq_gets_a_reset_and_all_keys)
 {
 	uint64_t last = store_test_set(&store, "a", "1");
 	expect(last + 1, "", "reset +a=1 mark ");
@@ -272,7 +272,7 @@ TEST(feed_ends_at_its_limit)
 
 /* The reader has to search for its position in the log. Some lines are longer than what it reads at
  * once. */
-TEST(any_seq_is_found_in_a_long_log)
+TEST(resume_finds_any_seq_in_a_long_log)
 {
 	enum { COUNT = 6000, LONG_EVERY = 1000, LONG_BYTES = 300 * 1024 };
 	static uint64_t seqs[COUNT];
@@ -373,12 +373,12 @@ static void fail_read(unsigned long nth)
 	fault_env_fail(store.faults, (struct fault){.kind = FAULT_FILE_READ, .nth = nth});
 }
 
-TEST(reader_goes_on_after_a_lack_of_memory)
+TEST(feed_continues_after_out_of_memory)
 {
 	try_failures(fail_memory);
 }
 
-TEST(reader_goes_on_after_a_failed_read)
+TEST(feed_continues_after_a_failed_read)
 {
 	try_failures(fail_read);
 }

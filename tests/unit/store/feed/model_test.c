@@ -373,7 +373,7 @@ TEST(state_is_exact_at_each_mark_through_the_index)
 	run_on(ARY_FEED_INDEX);
 }
 
-TEST(state_is_exact_at_each_mark_if_the_feed_chooses)
+TEST(state_is_exact_at_each_mark_with_an_automatic_read_path)
 {
 	run_on(ARY_FEED_CHEAPER);
 }

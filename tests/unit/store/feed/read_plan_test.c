@@ -123,7 +123,7 @@ static struct outcome sync_keys(const char *prefix, const struct ary_prefixes *f
 	return out;
 }
 
-TEST(a_first_sync_reads_only_its_own_lines)
+TEST(first_sync_reads_only_the_records_of_its_prefix)
 {
 	struct ary_prefixes filter = {0};
 
@@ -149,7 +149,7 @@ TEST(a_plan_of_several_steps_has_each_key_once)
 	}
 }
 
-TEST(a_disk_reads_near_lines_together)
+TEST(cold_reads_of_nearby_records_are_coalesced)
 {
 	for (unsigned i = 0; i < 200; i++) {
 		fill("m/", 1, 10);
@@ -159,7 +159,7 @@ TEST(a_disk_reads_near_lines_together)
 	assert_in_range(sync_keys("m/", NULL, 200).fetches, 1, 10);
 }
 
-TEST(a_cache_miss_widens_only_the_next_span)
+TEST(page_cache_miss_enlarges_only_the_next_read)
 {
 	struct ary_feed_item item;
 
@@ -175,7 +175,7 @@ TEST(a_cache_miss_widens_only_the_next_span)
 	assert_in_range(finish(feed).read_bytes, 0, 64 * 1024);
 }
 
-TEST(only_a_feed_that_scans_expects_long_work)
+TEST(only_a_scanning_feed_reports_seqs_left_to_scan)
 {
 	struct ary_feed_item item;
 
@@ -219,7 +219,7 @@ static enum ary_read_plan_state build(struct ary_read_plan *plan, const char *pr
 	return plan->state;
 }
 
-TEST(a_used_up_budget_makes_only_larger_feeds_scan)
+TEST(exhausted_memory_budget_makes_only_large_feeds_fall_back_to_a_scan)
 {
 	static struct ary_read_plan plans[64];
 	size_t count = 0;

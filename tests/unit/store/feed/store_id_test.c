@@ -28,7 +28,7 @@ static void expect(struct store_test *test, uint64_t id, uint64_t after, enum ar
 		fail_msg("no \"%s\" in: %s", words, err.text);
 }
 
-TEST(number_stays_with_the_files)
+TEST(id_survives_restarts_and_changes_after_an_erase)
 {
 	struct store_test *test = *state;
 
@@ -52,7 +52,7 @@ TEST(number_stays_with_the_files)
 }
 
 /* They may lack changes that a backup has. */
-TEST(logs_without_node_get_another_number)
+TEST(segments_without_the_node_file_get_a_new_id)
 {
 	struct store_test *test = *state;
 
@@ -66,7 +66,7 @@ TEST(logs_without_node_get_another_number)
 }
 
 /* An older version leaves no NODE. A damaged one is replaced, and followers notice. */
-TEST(missing_or_damaged_number_is_drawn)
+TEST(missing_or_damaged_id_is_regenerated)
 {
 	struct store_test *test = *state;
 
@@ -92,7 +92,7 @@ TEST(missing_or_damaged_number_is_drawn)
 }
 
 /* Whatever fails, the store opens and takes writes. */
-TEST(store_opens_without_a_number)
+TEST(store_opens_even_if_its_id_cannot_be_saved)
 {
 	static const enum fault_kind kinds[] = {
 		FAULT_FILE_CREATE,
@@ -130,7 +130,7 @@ static enum sim_verdict skip_names(void *context, struct sim_call *call)
 }
 
 /* A process is killed before the name of NODE is stored. The next one tells others the number. */
-TEST(number_that_was_read_is_durable)
+TEST(reading_the_id_makes_its_file_durable)
 {
 	struct store_test *test = *state;
 	struct sim_env sim;
@@ -151,7 +151,7 @@ TEST(number_that_was_read_is_durable)
 	sim_env_release(&sim);
 }
 
-TEST(changes_that_are_missing_are_told)
+TEST(resume_from_a_lost_or_purged_revision_is_refused)
 {
 	struct store_test *test = *state;
 
@@ -171,7 +171,7 @@ TEST(changes_that_are_missing_are_told)
 	expect(test, id, ARY_SEQ_MAX, ARY_OK, "");
 }
 
-TEST(other_timeline_is_told_before_missing_changes)
+TEST(resume_checks_store_id_then_timeline_then_revision)
 {
 	struct store_test *test = *state;
 

@@ -45,7 +45,7 @@ static uint64_t come_and_go(struct store_test *test, const char *key)
 	return store_test_remove(test, key);
 }
 
-TEST(removals_stay_for_a_day_and_then_go)
+TEST(tombstones_are_retained_for_a_day_and_then_purged)
 {
 	struct store_test *test = *state;
 
@@ -82,7 +82,7 @@ TEST(removals_stay_for_a_day_and_then_go)
 	store_test_expect_filled(test, 20);
 }
 
-TEST(full_compaction_drops_them_at_once)
+TEST(full_compaction_purges_tombstones_at_once)
 {
 	struct store_test *test = *state;
 
@@ -125,7 +125,7 @@ static void expect_first_key(struct store_test *test, struct ary_feed *feed, uin
 	assert_int_equal(item.seq, seq);
 }
 
-TEST(purges_do_not_keep_a_feed_from_its_first_key)
+TEST(repeated_purges_do_not_starve_a_scanning_feed)
 {
 	struct store_test *test = *state;
 
@@ -139,7 +139,7 @@ TEST(purges_do_not_keep_a_feed_from_its_first_key)
 
 /* The read plan takes more than one call, so each purge discards it. The feed must fall back to
  * the scan. A feed that began with the scan would not pause, because its keys come first. */
-TEST(purges_do_not_keep_a_feed_that_reads_the_index_from_its_first_key)
+TEST(repeated_purges_do_not_starve_a_feed_that_reads_the_index)
 {
 	struct store_test *test = *state;
 
@@ -151,7 +151,7 @@ TEST(purges_do_not_keep_a_feed_that_reads_the_index_from_its_first_key)
 			 store_test_seq(test, "k0"));
 }
 
-TEST(full_disk_drops_them_at_once)
+TEST(full_disk_purges_tombstones_at_once)
 {
 	struct store_test *test = *state;
 
@@ -170,7 +170,7 @@ TEST(full_disk_drops_them_at_once)
 	assert_int_equal(test->store->purged_seq, removed);
 }
 
-TEST(a_later_value_replaces_a_removal)
+TEST(dropping_a_superseded_tombstone_keeps_the_purged_seq)
 {
 	struct store_test *test = *state;
 
@@ -182,7 +182,7 @@ TEST(a_later_value_replaces_a_removal)
 	assert_int_equal(test->store->purged_seq, 0);
 }
 
-TEST(expired_values_are_removals_too)
+TEST(expire_records_are_retained_like_tombstones)
 {
 	struct store_test *test = *state;
 
@@ -212,7 +212,7 @@ static uint64_t count_runs(struct store_test *test)
 }
 
 /* Five times as many bytes of removals as start a compaction, if other lines have them. */
-TEST(kept_removals_start_no_compactions)
+TEST(retained_tombstones_trigger_no_compactions)
 {
 	enum { PAIRS = 1500, STALE_BYTES = 20000, PAIR_BYTES = 150 };
 	struct store_test *test = *state;
@@ -262,7 +262,7 @@ static uint64_t make_older(struct store_test *test, const char *name)
 	return seq;
 }
 
-TEST(merge_of_an_earlier_version_has_purged_all_its_removals)
+TEST(merge_by_an_older_release_counts_as_purging_all_its_tombstones)
 {
 	struct store_test *test = *state;
 
@@ -289,7 +289,7 @@ TEST(merge_of_an_earlier_version_has_purged_all_its_removals)
 	assert_int_equal(test->store->purged_seq, sealed);
 }
 
-TEST(followers_from_before_a_crash_that_lost_writes_begin_anew)
+TEST(crash_that_may_lose_writes_advances_the_purged_seq)
 {
 	struct store_test *test = *state;
 
@@ -315,7 +315,7 @@ TEST(followers_from_before_a_crash_that_lost_writes_begin_anew)
 	assert_int_equal(test->store->purged_seq, floor);
 }
 
-TEST(snapshot_knows_it_too)
+TEST(hint_file_preserves_the_purged_seq)
 {
 	struct store_test *test = *state;
 
@@ -425,7 +425,7 @@ static void step(struct history *history)
 	check(history);
 }
 
-TEST_WITH(removals_are_there_or_known_to_be_purged, NULL, NULL)
+TEST_WITH(every_tombstone_is_retained_or_covered_by_the_purged_seq, NULL, NULL)
 {
 	uint64_t seed = number_from("ARYAVARTH_SEED", (uint64_t)time(NULL));
 

@@ -92,7 +92,7 @@ TEST_WITH(many_files_need_few_descriptors, store_test_setup, store_test_teardown
 	ary_buf_release(&lines);
 }
 
-TEST_WITH(a_file_that_goes_meanwhile_is_not_taken_for_nothing, store_test_setup,
+TEST_WITH(file_deleted_during_a_query_gives_a_forgotten_error, store_test_setup,
 	  store_test_teardown)
 {
 	struct store_test *test = *state;
@@ -130,7 +130,7 @@ static bool always(void *context)
 }
 
 /* Each range reads all changes, and the history thread serves no other query during a call. */
-TEST_WITH(an_undo_reads_one_range_in_a_call, store_test_setup, store_test_teardown)
+TEST_WITH(undo_reads_one_key_range_per_call, store_test_setup, store_test_teardown)
 {
 	struct store_test *test = *state;
 	const struct ary_history_changes_options options = {.when = {true, 0},
@@ -152,7 +152,8 @@ TEST_WITH(an_undo_reads_one_range_in_a_call, store_test_setup, store_test_teardo
 	ary_buf_release(&lines);
 }
 
-TEST_WITH(an_undo_is_bounded_by_budget_and_client, store_test_setup, store_test_teardown)
+TEST_WITH(undo_obeys_its_memory_budget_and_stops_when_abandoned, store_test_setup,
+	  store_test_teardown)
 {
 	struct store_test *test = *state;
 	struct ary_budget budget;

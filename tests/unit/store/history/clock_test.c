@@ -55,7 +55,8 @@ static void expect_at(struct store_test *test, uint64_t time_ms, const char *key
 	ary_history_close(history);
 }
 
-TEST_WITH(a_write_under_a_clock_behind_moves_no_other_change, store_test_setup, store_test_teardown)
+TEST_WITH(write_under_a_slow_clock_fails_only_ambiguous_reads, store_test_setup,
+	  store_test_teardown)
 {
 	struct store_test *test = *state;
 
@@ -86,7 +87,8 @@ TEST_WITH(a_write_under_a_clock_ahead_hides_no_later_change, store_test_setup, s
 	expect_at(test, NOW_MS - HOUR_MS, "a", "third");
 }
 
-TEST_WITH(a_clock_that_is_behind_now_finds_no_empty_store, store_test_setup, store_test_teardown)
+TEST_WITH(read_under_a_slow_clock_is_refused_instead_of_finding_nothing, store_test_setup,
+	  store_test_teardown)
 {
 	struct store_test *test = *state;
 

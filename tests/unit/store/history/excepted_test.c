@@ -132,7 +132,7 @@ static void expect_empty_archive(struct store_test *test)
 	assert_int_equal(store_test_stats(test).history_since, 0);
 }
 
-TEST_WITH(excepted_lines_need_no_room, setup, store_test_teardown)
+TEST_WITH(records_of_an_excepted_prefix_are_not_archived, setup, store_test_teardown)
 {
 	struct store_test *test = *state;
 
@@ -147,7 +147,7 @@ TEST_WITH(excepted_lines_need_no_room, setup, store_test_teardown)
 	}
 }
 
-TEST_WITH(a_slow_or_abandoned_upload_is_omitted, setup, store_test_teardown)
+TEST_WITH(parts_of_an_excepted_or_abandoned_upload_are_not_archived, setup, store_test_teardown)
 {
 	struct store_test *test = *state;
 	struct ary_upload *upload = large_begin(test->store);
@@ -169,7 +169,7 @@ TEST_WITH(a_slow_or_abandoned_upload_is_omitted, setup, store_test_teardown)
 	expect_empty_archive(test);
 }
 
-TEST_WITH(parts_whose_set_is_archived_are_not_abandoned, setup, store_test_teardown)
+TEST_WITH(large_value_read_during_compaction_stays_complete_in_history, setup, store_test_teardown)
 {
 	struct store_test *test = *state;
 	uint64_t seq = large_set(test->store, "quiet", 1, 640);
@@ -184,7 +184,7 @@ TEST_WITH(parts_whose_set_is_archived_are_not_abandoned, setup, store_test_teard
 	assert_string_equal(get(test, "quiet", revision(seq)), "");
 }
 
-TEST_WITH(undo_and_export_leave_the_prefix_alone, setup, store_test_teardown)
+TEST_WITH(undo_and_export_skip_the_excepted_prefix, setup, store_test_teardown)
 {
 	struct store_test *test = *state;
 
@@ -220,7 +220,7 @@ TEST_WITH(undo_and_export_leave_the_prefix_alone, setup, store_test_teardown)
 	assert_string_equal(get(test, "busy/k", revision(seq)), GONE);
 }
 
-TEST_WITH(an_export_misses_no_key_that_is_omitted_meanwhile, setup, store_test_teardown)
+TEST_WITH(export_racing_a_compaction_has_the_excepted_key_or_fails, setup, store_test_teardown)
 {
 	struct store_test *test = *state;
 	struct ary_history_changes_options options = {
@@ -231,7 +231,7 @@ TEST_WITH(an_export_misses_no_key_that_is_omitted_meanwhile, setup, store_test_t
 	assert_string_equal(lines(test, options, remove_busy), GONE);
 }
 
-TEST_WITH(an_omitted_revision_is_not_guessed, setup, store_test_teardown)
+TEST_WITH(ambiguous_read_at_an_unarchived_revision_is_refused, setup, store_test_teardown)
 {
 	struct store_test *test = *state;
 	struct ary_write second = {.op = ARY_WRITE_SET,
@@ -254,7 +254,7 @@ TEST_WITH(an_omitted_revision_is_not_guessed, setup, store_test_teardown)
 	assert_string_equal(get(test, "ttl", revision(seq)), GONE);
 }
 
-TEST_WITH(a_restore_keeps_its_time, setup, store_test_teardown)
+TEST_WITH(restore_of_an_excepted_key_still_bounds_reads_by_time, setup, store_test_teardown)
 {
 	struct store_test *test = *state;
 	struct ary_write restore = {.op = ARY_WRITE_SET,
@@ -276,7 +276,7 @@ TEST_WITH(a_restore_keeps_its_time, setup, store_test_teardown)
 	assert_string_equal(get(test, "quiet", revision(1800000000)), GONE);
 }
 
-TEST_WITH(the_longest_lists_fit_and_old_horizons_yield, setup, store_test_teardown)
+TEST_WITH(longest_prefix_lists_fit_by_folding_old_horizons, setup, store_test_teardown)
 {
 	static char list[ARY_EXCEPT_LIST_BYTES_MAX + 2];
 	struct store_test *test = *state;
@@ -308,7 +308,7 @@ TEST_WITH(the_longest_lists_fit_and_old_horizons_yield, setup, store_test_teardo
 	assert_int_equal(ary_except_list_check(list, NULL), ARY_INVALID);
 }
 
-TEST(a_reader_that_ignores_the_field_gets_the_latest_horizon)
+TEST(unparsable_except_field_falls_back_to_the_latest_horizon)
 {
 	static const struct ary_horizons none;
 	struct ary_horizons_update update = {.except_bits = 2};

@@ -309,7 +309,7 @@ static int teardown(void **state)
 
 EACH(setup, teardown);
 
-TEST(tables_change_no_answer)
+TEST(queries_give_the_same_results_with_key_indexes)
 {
 	choices.state = number_from("ARYAVARTH_SEED", (uint64_t)time(NULL));
 	print_message("ARYAVARTH_SEED=%llu\n", (unsigned long long)choices.state);
@@ -378,7 +378,7 @@ TEST(only_the_lines_of_the_key_are_read)
 	assert_int_equal(ary_store_close(store, &err), ARY_OK);
 }
 
-TEST(tables_that_a_query_misses_are_built_again)
+TEST(damaged_key_index_found_by_a_query_is_rebuilt)
 {
 	struct ary_key_index_builder builder = {.count = 0};
 	struct ary_pacer pacer = {.due_ns = 0};
@@ -410,7 +410,7 @@ TEST(tables_that_a_query_misses_are_built_again)
 	assert_int_equal(ary_store_close(store, NULL), ARY_OK);
 }
 
-TEST(one_pass_rebuilds_the_tables_of_all_reported_files)
+TEST(one_pass_rebuilds_all_key_indexes_reported_as_damaged)
 {
 	static const char *const segments[] = {"0.log", "1.log"};
 	struct ary_key_index_builder builder = {.count = 0};

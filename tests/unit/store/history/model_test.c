@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: the present state, changed by the lines of an undo, is the state at that point in time,
- * for random points in time and prefixes, with compactions between any two steps of the reader.
- * What others write meanwhile stays. The lines of a whole state make a copy of it. What is not
- * known is never taken for nothing. ARYAVARTH_SEED repeats a run. */
+/* Promise: applying the lines of an undo to the present state gives the state at that point in
+ * time. This holds for random points and prefixes, with compactions between any two steps of the
+ * reader. Concurrent writes are kept. An export of a whole state reproduces it. Lost history is
+ * never mistaken for a missing key. ARYAVARTH_SEED repeats a run. */
 /* Tier: tsan */
 #include <inttypes.h>
 #include <stdio.h>
@@ -352,7 +352,7 @@ TEST_WITH(undo_restores_every_state, store_test_setup, store_test_teardown)
 	assert_int_equal(try_points(*state, UINT64_C(1000000000000)), ROUNDS);
 }
 
-TEST_WITH(without_an_archive_undo_goes_as_far_as_possible, store_test_setup, store_test_teardown)
+TEST_WITH(undo_without_an_archive_is_correct_or_refused, store_test_setup, store_test_teardown)
 {
 	unsigned known = try_points(*state, 0);
 

@@ -36,7 +36,7 @@ static void expect_sorted(size_t count, uint64_t mask)
 	assert_memory_equal(numbers, expected, sizeof(numbers));
 }
 
-TEST(any_count_is_sorted)
+TEST(arrays_of_any_length_are_sorted)
 {
 	static const size_t counts[] = {0, 1, 2, 511, 512, 513, COUNT_MAX};
 
@@ -44,13 +44,13 @@ TEST(any_count_is_sorted)
 		expect_sorted(counts[i], UINT64_MAX);
 }
 
-TEST(every_bit_counts)
+TEST(each_of_the_64_bits_affects_the_order)
 {
 	for (unsigned bit = 0; bit < 64; bit++)
 		expect_sorted(600, UINT64_C(1) << bit | UINT64_C(1) << (63 - bit));
 }
 
-TEST(sorting_needs_no_memory)
+TEST(sort_succeeds_when_allocation_fails)
 {
 	ary_alloc_fail_at(1, 1);
 	expect_sorted(COUNT_MAX, UINT64_MAX);

@@ -30,7 +30,7 @@ static void answer(struct ary_history_query *query, const atomic_bool *stopped,
 		ary_latch_open(&done);
 }
 
-TEST_WITH(callers_take_turns, store_test_setup, store_test_teardown)
+TEST_WITH(queries_are_served_round_robin_by_caller, store_test_setup, store_test_teardown)
 {
 	struct store_test *test = *state;
 	struct ary_history_query queries[COUNT];

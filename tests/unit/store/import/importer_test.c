@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: changes that come as lines, in any chunks, leave the store as they say. A wrong line
- * ends them and undoes nothing. After a Reset, the next Mark removes what was not written again,
- * and nothing else. */
+/* Promise: an import applies its lines, at any chunk size. An invalid line stops the import and
+ * undoes nothing. After a Reset, the next Mark deletes exactly the keys that were not written
+ * again. */
 /* Tier: tsan_soak */
 #include <stdio.h>
 #include <stdlib.h>
@@ -28,7 +28,7 @@ static struct ary_importer_report take(struct store_test *test, struct ary_bytes
 	return report;
 }
 
-TEST(lines_may_be_cut_anywhere)
+TEST(result_is_the_same_for_any_chunk_size)
 {
 	static const char text[] = "\xef\xbb\xbf{\"cmd\":\"Set\",\"key\":\"a\",\"value\":\"1\"}\r\n"
 				   "\n"
@@ -58,7 +58,7 @@ TEST(lines_may_be_cut_anywhere)
 	assert_int_equal(report.seq, 0);
 }
 
-TEST(a_line_of_a_log_keeps_its_checksum_on_windows)
+TEST(log_record_with_crlf_passes_its_checksum)
 {
 	struct store_test *test = *state;
 	struct ary_buf line = {0};
@@ -75,7 +75,7 @@ TEST(a_line_of_a_log_keeps_its_checksum_on_windows)
 	ary_buf_release(&line);
 }
 
-TEST(a_wrong_line_undoes_nothing)
+TEST(invalid_line_stops_the_import_and_keeps_earlier_changes)
 {
 	struct store_test *test = *state;
 	struct ary_buf line = {0};
@@ -104,7 +104,7 @@ TEST(a_wrong_line_undoes_nothing)
 
 /* A line has the same preconditions and TTLs as a change of a batch. A line whose precondition
  * fails changes nothing, and the others are applied. */
-TEST(a_line_has_conditions)
+TEST(failed_precondition_skips_only_its_own_line)
 {
 	struct store_test *test = *state;
 	char text[1000];
@@ -129,7 +129,7 @@ TEST(a_line_has_conditions)
 }
 
 /* What a failed write says is told as of its line, and later lines do no harm. */
-TEST(a_write_that_fails_ends_it)
+TEST(failed_write_stops_the_import_and_names_its_line)
 {
 	struct store_test *test = *state;
 
@@ -145,7 +145,7 @@ TEST(a_write_that_fails_ends_it)
 	store_test_expect(test, "k", NULL);
 }
 
-TEST(a_mark_removes_what_was_not_written_since_the_reset)
+TEST(mark_deletes_keys_not_written_since_the_reset)
 {
 	struct store_test *test = *state;
 	char key[16];
@@ -173,7 +173,7 @@ TEST(a_mark_removes_what_was_not_written_since_the_reset)
 	store_test_expect(test, "new", "1");
 }
 
-TEST(resets_in_a_row_add_up)
+TEST(consecutive_resets_combine_their_prefixes)
 {
 	struct store_test *test = *state;
 
@@ -205,7 +205,7 @@ static void add_resets(struct ary_buf *out, int count, int group)
 	assert_true(ary_buf_append(out, ary_bytes_of("{\"cmd\":\"Mark\"}\n")));
 }
 
-TEST(resets_in_a_row_are_limited)
+TEST(too_many_consecutive_resets_are_refused)
 {
 	enum { MANY = 20000, ROW_BYTES = 256 * 1024 };
 	const size_t each = sizeof(struct ary_prefix) + 2 * strlen("00001");
@@ -233,7 +233,7 @@ static bool allows_below_k(void *context, struct ary_bytes key)
 	return ary_bytes_start_with(key, ary_bytes_of("k/"));
 }
 
-TEST(other_keys_are_denied)
+TEST(keys_outside_the_permitted_prefix_are_denied)
 {
 	static const char *const texts[] = {
 		("{\"cmd\":\"Set\",\"key\":\"k/a\",\"value\":\"1\"}\n"
@@ -272,7 +272,7 @@ static bool allows_all(void *context, struct ary_bytes key)
 	return *is_allowed;
 }
 
-TEST(a_mark_needs_the_right_as_well)
+TEST(permission_is_checked_again_at_the_mark)
 {
 	struct store_test *test = *state;
 	bool is_allowed = true;
@@ -301,7 +301,7 @@ TEST(a_mark_needs_the_right_as_well)
 	store_test_expect(test, "a", "1");
 }
 
-TEST(what_others_write_meanwhile_stays)
+TEST(concurrent_write_between_reset_and_mark_is_kept)
 {
 	struct store_test *test = *state;
 
@@ -324,7 +324,7 @@ TEST(what_others_write_meanwhile_stays)
 	ary_importer_close(importer);
 }
 
-TEST(what_others_write_between_two_resets_stays)
+TEST(concurrent_write_between_two_resets_is_kept)
 {
 	struct store_test *test = *state;
 
@@ -418,7 +418,7 @@ TEST(large_values_are_stored_in_parts)
 	ary_buf_release(&text);
 }
 
-TEST(a_set_without_its_parts_needs_a_later_line)
+TEST(set_with_missing_parts_fails_unless_a_later_line_replaces_the_key)
 {
 	static const char lacking[] = "{\"cmd\":\"Part\",\"upload\":7,\"part\":2,\"value\":\"c\"}\n"
 				      "{\"cmd\":\"Set\",\"key\":\"k\",\"parts\":"
@@ -442,7 +442,7 @@ TEST(a_set_without_its_parts_needs_a_later_line)
 }
 
 /* The whole log of a store with odd contents is taken in: the result is the same. */
-TEST(a_log_makes_the_same_store)
+TEST(importing_a_log_reproduces_its_store)
 {
 	struct store_test *test = *state;
 	char key[16];
@@ -531,7 +531,7 @@ static void hold_write(void *context, struct ary_write *write)
 	*(struct ary_write **)context = write;
 }
 
-TEST(abandoned_values_do_not_pile_up_behind_a_slow_write)
+TEST(abandoned_uploads_behind_a_slow_write_cause_backpressure)
 {
 	struct store_test *test = *state;
 	struct ary_write *held = NULL;

@@ -236,7 +236,7 @@ static void expect_values(struct store_test *test, const struct model *model)
 	}
 }
 
-TEST(the_store_has_what_the_accepted_lines_say)
+TEST(random_input_applies_exactly_the_accepted_lines)
 {
 	const char *given = getenv("ARYAVARTH_SEED");
 	struct store_test *test = *state;

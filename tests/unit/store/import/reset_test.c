@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a Reset removes only what it should. If lines begin with one, they make a copy. One that
- * comes later removes nothing that the lines before it did not write. */
+/* Promise: an input that begins with a Reset replaces the keys of that prefix. In any other input,
+ * a Reset deletes only keys that earlier lines of the input wrote. */
 /* Tier: tsan */
 #include <stdio.h>
 
@@ -14,7 +14,7 @@ EACH(store_test_setup, store_test_teardown);
 #define RESET(prefix) "{\"cmd\":\"Reset\",\"prefix\":\"" prefix "\"}\n"
 #define MARK "{\"cmd\":\"Mark\"}\n"
 
-TEST(a_later_reset_removes_only_what_the_lines_wrote)
+TEST(mid_input_reset_deletes_only_imported_keys)
 {
 	static const char text[] = SET("k/1", "1") MARK RESET("k/") SET("k/2", "1") MARK;
 	struct store_test *test = *state;
@@ -36,7 +36,7 @@ TEST(a_later_reset_removes_only_what_the_lines_wrote)
 	import_expect_refusal(test, MARK RESET(""), ARY_INVALID, 2, "keys");
 }
 
-TEST(another_change_ends_a_row_of_resets)
+TEST(change_between_two_resets_cancels_the_first)
 {
 	struct store_test *test = *state;
 
@@ -48,7 +48,7 @@ TEST(another_change_ends_a_row_of_resets)
 	store_test_expect(test, "d", "1");
 }
 
-TEST(what_others_write_before_a_later_reset_stays)
+TEST(mid_input_reset_fails_rather_than_delete_a_concurrent_write)
 {
 	struct store_test *test = *state;
 
@@ -63,7 +63,7 @@ TEST(what_others_write_before_a_later_reset_stays)
 }
 
 /* A follower gets a Reset at any time. */
-TEST(a_copy_goes_on_at_a_later_reset)
+TEST(input_that_began_with_a_reset_accepts_later_resets)
 {
 	struct store_test *test = *state;
 

@@ -52,7 +52,7 @@ static void add(struct ary_buf *out, const char *line)
 	assert_true(ary_buf_append(out, ary_bytes_of(line)));
 }
 
-TEST(no_change_of_a_feed_is_older_than_the_one_before_it)
+TEST(decreasing_seq_within_a_feed_is_refused)
 {
 	struct store_test *test = *state;
 	struct ary_buf text = {0};
@@ -73,7 +73,7 @@ TEST(no_change_of_a_feed_is_older_than_the_one_before_it)
 	ary_buf_release(&text);
 }
 
-TEST(the_numbers_may_begin_again)
+TEST(seqs_may_restart_at_a_feed_boundary)
 {
 	struct store_test *test = *state;
 	struct ary_buf text = {0};
@@ -119,7 +119,7 @@ TEST(an_older_feed_of_the_same_store_is_refused)
 	ary_buf_release(&text);
 }
 
-TEST(feeds_of_other_stores_do_not_matter)
+TEST(seqs_of_different_stores_are_not_compared)
 {
 	struct store_test *test = *state;
 	struct ary_buf text = {0};
@@ -145,7 +145,7 @@ TEST(feeds_of_other_stores_do_not_matter)
 }
 
 /* A Mark is the last line of a backup, unless somebody has sorted it. */
-TEST(a_mark_comes_after_its_changes)
+TEST(change_older_than_the_preceding_mark_is_refused)
 {
 	struct store_test *test = *state;
 	struct ary_buf text = {0};
@@ -159,7 +159,7 @@ TEST(a_mark_comes_after_its_changes)
 }
 
 /* A live copy has many Marks, and empty lines while nothing happens. */
-TEST(a_feed_may_be_long)
+TEST(long_feed_with_many_marks_and_blank_lines_is_accepted)
 {
 	struct store_test *test = *state;
 	struct ary_buf text = {0};
@@ -239,7 +239,7 @@ static void submit(void *context, struct ary_write *write)
 	write->done(write);
 }
 
-TEST(changes_before_one_that_is_refused_at_once_happen)
+TEST(changes_queued_before_a_refused_change_are_applied)
 {
 	struct store_test *test = *state;
 	struct ary_importer *importer;
@@ -263,7 +263,7 @@ TEST(changes_before_one_that_is_refused_at_once_happen)
 }
 
 /* On a full disk, the store tries a group again without its Expire records. */
-TEST(the_same_change_fails_when_a_group_is_tried_again)
+TEST(retried_group_commit_stops_at_the_same_failed_change)
 {
 	enum { NOW_MS = 10000000, BEFORE_MS = 1000000 };
 	struct store_test *test = *state;

@@ -26,7 +26,7 @@ static void count_wake(void *wakes)
 	++*(_Atomic size_t *)wakes;
 }
 
-TEST(steps_fill_the_window_without_waiting)
+TEST(importer_yields_each_step_and_blocks_only_on_a_full_window)
 {
 	enum { STEPS = ARY_IMPORTER_WRITES_MAX / ARY_IMPORTER_STEP_WRITES };
 	static struct held held;

@@ -191,7 +191,7 @@ static void draw_value(char value[VALUE_BYTES_MAX])
 	value[size] = '\0';
 }
 
-TEST(all_forms_make_the_same_changes)
+TEST(all_encodings_and_layouts_import_the_same_changes)
 {
 	struct store_test *test = *state;
 	char values[CHANGES][VALUE_BYTES_MAX];
@@ -235,7 +235,7 @@ TEST(all_forms_make_the_same_changes)
 	}
 }
 
-TEST(the_line_of_an_error_is_the_one_in_the_text)
+TEST(error_names_the_line_number_in_the_decoded_text)
 {
 	static const struct {
 		const char *text;
@@ -263,7 +263,7 @@ TEST(the_line_of_an_error_is_the_one_in_the_text)
 	}
 }
 
-TEST(a_text_that_is_cut_off_is_refused)
+TEST(truncated_gzip_or_utf16_input_is_refused)
 {
 	static const char line[] = "{\"cmd\":\"Set\",\"key\":\"a\",\"value\":\"1\"}";
 	struct store_test *test = *state;
@@ -280,7 +280,7 @@ TEST(a_text_that_is_cut_off_is_refused)
 }
 
 /* A few KiB that unpack to blank lines, and then to a line without an end. */
-TEST(limits_hold_behind_gzip)
+TEST(gzip_bomb_hits_the_line_limit)
 {
 	struct store_test *test = *state;
 	struct ary_buf mib = {0};

@@ -73,7 +73,7 @@ static struct reading begin(struct store_test *test)
 	return (struct reading){.test = test};
 }
 
-TEST(keys_come_once_and_in_the_given_order)
+TEST(results_are_deduplicated_and_in_request_order)
 {
 	struct reading reading = begin(*state);
 
@@ -95,7 +95,7 @@ static bool count_in_order(void *context, struct ary_bytes key, struct ary_value
 }
 
 /* The gaps between the seqs are uneven, so that some collide in the set of the seen ones. */
-TEST(many_keys_come_once)
+TEST(largest_request_is_deduplicated)
 {
 	struct store_test *test = *state;
 	char names[DIFFERENT_KEYS][NAME_BYTES];
@@ -140,7 +140,7 @@ static void change_and_compact(struct store_test *test)
 	assert_true(store_test_compact_full(test).records_dropped >= 3);
 }
 
-TEST(later_writes_and_compactions_change_nothing)
+TEST(results_are_isolated_from_concurrent_writes_and_compactions)
 {
 	struct store_test *test = *state;
 
@@ -176,7 +176,7 @@ TEST(a_failure_leaves_nothing_pinned)
 	assert_int_equal(store_test_compact_full(test).status, ARY_OK);
 }
 
-TEST(keys_alone_need_no_read)
+TEST(keys_only_request_reads_no_disk)
 {
 	struct store_test *test = *state;
 	struct reading reading = begin(test);
@@ -251,7 +251,7 @@ static void *write_in_order(void *context)
 	return NULL;
 }
 
-TEST(single_writes_are_seen_in_their_order)
+TEST(later_write_is_never_seen_without_the_earlier_write)
 {
 	struct store_test *test = *state;
 	struct writer writer = {.test = test};

@@ -97,7 +97,7 @@ static enum sim_verdict cut_power(void *context, struct sim_call *call)
 	return SIM_DO;
 }
 
-TEST(power_failure_leaves_no_store_that_does_not_know_its_placements)
+TEST(power_failure_keeps_every_acknowledged_placement)
 {
 	struct sim_env sim;
 

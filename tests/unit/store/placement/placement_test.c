@@ -165,7 +165,7 @@ TEST(prefix_has_one_owner_at_each_step_of_a_move)
 	assert_int_equal(store_test_write(&b, "p/1", "three"), ARY_OK);
 }
 
-TEST(prefix_stays_until_the_copy_has_its_last_change)
+TEST(handover_is_refused_until_the_copy_has_the_last_change)
 {
 	uint64_t copied;
 	uint64_t move = copy(&copied);
@@ -181,7 +181,7 @@ TEST(prefix_stays_until_the_copy_has_its_last_change)
 	step(&a, ARY_PLACEMENT_AWAY, "p/", B, move, late);
 }
 
-TEST(prefix_stays_after_a_restart_until_everything_is_copied)
+TEST(handover_of_an_incomplete_copy_is_refused_after_a_restart)
 {
 	uint64_t copied;
 	uint64_t move = copy(&copied);
@@ -225,14 +225,14 @@ TEST(steps_of_an_earlier_move_are_refused)
 	assert_int_equal(take(&b, &last).status, ARY_CONFLICT);
 }
 
-TEST(move_number_is_above_the_one_that_the_target_has)
+TEST(move_number_exceeds_the_number_from_the_target)
 {
 	uint64_t move = step(&a, ARY_PLACEMENT_HERE, "p/", B, 1000000, 0);
 
 	assert_true(move > 1000000);
 }
 
-TEST(numbers_of_the_new_store_go_on_above_the_old_ones)
+TEST(target_revisions_continue_above_the_source_revisions)
 {
 	uint64_t copied;
 
@@ -244,7 +244,7 @@ TEST(numbers_of_the_new_store_go_on_above_the_old_ones)
 
 /* ---- What is refused ---- */
 
-TEST(store_that_has_keys_gets_no_first_prefix_and_stays_as_it_was)
+TEST(nonempty_unsharded_store_refuses_to_be_a_move_target)
 {
 	store_test_set(&b, "mine", "1");
 	refuse(&b, ARY_PLACEMENT_COPYING, "p/", A, 5, 0);
@@ -260,7 +260,7 @@ TEST(first_placement_does_not_replace_a_value_of_a_client)
 	store_test_expect(&a, ARY_PLACEMENT_KEY, "mine");
 }
 
-TEST(store_without_placements_refuses_what_belongs_to_a_move)
+TEST(unsharded_store_refuses_move_writes_and_handovers)
 {
 	assert_int_equal(write_for(&b, "p/1", "x", 5), ARY_MOVING);
 	refuse(&b, ARY_PLACEMENT_AWAY, "p/", A, 0, 0);
@@ -268,7 +268,7 @@ TEST(store_without_placements_refuses_what_belongs_to_a_move)
 	store_test_expect(&b, ARY_PLACEMENT_KEY, NULL);
 }
 
-TEST(move_that_was_given_up_cannot_be_completed)
+TEST(cancelled_move_cannot_be_completed)
 {
 	uint64_t copied;
 	uint64_t move = copy(&copied);
@@ -279,7 +279,7 @@ TEST(move_that_was_given_up_cannot_be_completed)
 	assert_int_equal(write_for(&b, "p/1", NULL, move), ARY_OK);
 }
 
-TEST(placement_that_is_here_and_does_not_move_goes_with_a_wider_prefix)
+TEST(idle_local_placement_moves_with_its_enclosing_prefix)
 {
 	uint64_t inner = step(&a, ARY_PLACEMENT_HERE, "p/x/", B, 0, 0);
 
@@ -295,7 +295,7 @@ TEST(placement_that_is_here_and_does_not_move_goes_with_a_wider_prefix)
 	refuse(&a, ARY_PLACEMENT_COPYING, "p/x/", B, inner, 0);
 }
 
-TEST(no_placement_keeps_an_old_copy_from_being_removed)
+TEST(nested_placement_is_refused_until_the_old_copy_is_removed)
 {
 	uint64_t copied;
 	uint64_t move = copy(&copied);
@@ -324,7 +324,7 @@ TEST(prefix_with_another_placement_inside_does_not_move)
 	assert_int_equal(write_for(&a, "p/1", NULL, move), ARY_NOT_FOUND);
 }
 
-TEST(placement_map_changes_only_with_a_move)
+TEST(direct_writes_to_the_placement_map_are_denied)
 {
 	step(&a, ARY_PLACEMENT_HERE, "p/", B, 0, 0);
 	assert_int_equal(store_test_write(&a, ARY_PLACEMENT_KEY, "{}"), ARY_DENIED);
@@ -344,7 +344,7 @@ static bool has_version(const char *log, const char *version)
 	return has_it;
 }
 
-TEST(older_programs_refuse_all_logs_from_the_first_placement_on)
+TEST(first_placement_raises_the_segment_format_version)
 {
 	store_test_set(&a, "x", "1");
 	step(&a, ARY_PLACEMENT_HERE, "p/", B, 0, 0);
@@ -379,7 +379,7 @@ static void expect_range(const struct ary_placements *placements, const char *ke
 	assert_memory_equal(range.end.data, last, strlen(last));
 }
 
-TEST(longest_prefix_counts)
+TEST(longest_matching_prefix_wins)
 {
 	struct ary_placements *placements = make("{\"p/\":{\"state\":\"away\",\"at\":\"" B "\"},"
 						 "\"p/x/\":{\"state\":\"here\"},"

@@ -86,7 +86,7 @@ static void expect_away(struct store_test *test)
 	assert_int_equal(ary_placements_check(test->store, ary_bytes_of("q/1")), ARY_OK);
 }
 
-TEST(follower_has_a_placement_once_it_is_committed)
+TEST(follower_applies_a_placement_only_after_commit)
 {
 	found();
 	give_away(&one.test);
@@ -112,7 +112,7 @@ TEST(placement_key_is_an_ordinary_one_in_a_cluster_without_placements)
 	assert_false(ary_placements_exist(other.test.store));
 }
 
-TEST(new_leader_keeps_a_prefix_that_has_changed_under_the_old_one)
+TEST(new_leader_refuses_the_handover_of_an_outdated_copy)
 {
 	found();
 	uint64_t move = take(&one.test, ARY_PLACEMENT_HERE, 0, 0).seq;
@@ -125,7 +125,7 @@ TEST(new_leader_keeps_a_prefix_that_has_changed_under_the_old_one)
 	assert_int_equal(take(&other.test, ARY_PLACEMENT_AWAY, move, copied).status, ARY_OK);
 }
 
-TEST(leader_that_loses_the_first_step_has_no_placement)
+TEST(truncated_first_move_step_leaves_no_placement)
 {
 	found();
 	uint64_t seq = ary_visibility_seq(one.test.store);
@@ -140,7 +140,7 @@ TEST(leader_that_loses_the_first_step_has_no_placement)
 	expect_away(&one.test);
 }
 
-TEST(older_programs_meet_a_record_or_a_version_that_they_refuse)
+TEST(sharded_log_always_has_a_marker_that_older_releases_refuse)
 {
 	found();
 	give_away(&one.test);
@@ -153,7 +153,7 @@ TEST(older_programs_meet_a_record_or_a_version_that_they_refuse)
 	expect_away(&one.test);
 }
 
-TEST(store_with_placements_becomes_a_cluster)
+TEST(placements_survive_conversion_to_a_cluster)
 {
 	store_test_open(&one.test);
 	give_away(&one.test);
@@ -164,7 +164,7 @@ TEST(store_with_placements_becomes_a_cluster)
 }
 
 /* Its numbers would be those that clients know from the old owner. */
-TEST(cluster_takes_a_prefix_only_if_it_is_far_ahead)
+TEST(cluster_accepts_a_prefix_only_if_its_seq_is_far_above_the_source)
 {
 	store_test_open(&one.test);
 	assert_int_equal(take(&one.test, ARY_PLACEMENT_COPYING, 5, 0).status, ARY_OK);
@@ -175,7 +175,7 @@ TEST(cluster_takes_a_prefix_only_if_it_is_far_ahead)
 	assert_int_equal(take(&one.test, ARY_PLACEMENT_COPYING, 7, 0).status, ARY_OK);
 }
 
-TEST(cluster_without_placements_takes_no_prefix_and_stays_as_it_was)
+TEST(unsharded_cluster_refuses_to_be_a_move_target)
 {
 	found();
 	assert_int_equal(take(&one.test, ARY_PLACEMENT_COPYING, 1, 0).status, ARY_CONFLICT);
@@ -188,7 +188,7 @@ static void expect_no_loss(void *context, const struct ary_loss *loss)
 	fail_msg("something of kind %d is lost", (int)loss->kind);
 }
 
-TEST(salvaged_store_owns_nothing_although_no_log_has_the_version)
+TEST(salvaged_shard_owns_nothing_even_without_the_sharded_format_version)
 {
 	const struct ary_salvage_options options = {
 		.env = ary_env_posix(),

@@ -129,7 +129,7 @@ static bool map_has(struct store_test *test, const char *text)
 
 /* ---- Repairs ---- */
 
-TEST(repair_changes_routes_and_keeps_the_numbers)
+TEST(repair_changes_routes_and_keeps_move_numbers_and_shard_id)
 {
 	uint64_t move = give("p/");
 	uint64_t id = ary_placements_shard_id(a.store);
@@ -183,7 +183,7 @@ TEST(repair_changes_no_owner)
 	assert_true(placement_of(&a, "p/1").move > 0);
 }
 
-TEST(repair_leaves_a_move_as_it_is)
+TEST(repair_does_not_disturb_a_running_move)
 {
 	char text[300];
 
@@ -206,7 +206,7 @@ TEST(repair_leaves_a_move_as_it_is)
 	assert_int_equal(repair("{'o/':" AWAY("c") ",'p/':" AWAY("b") "}"), ARY_CONFLICT);
 }
 
-TEST(dropped_placement_leaves_its_numbers_to_the_enclosing_one)
+TEST(enclosing_placement_inherits_the_move_numbers_of_a_dropped_one)
 {
 	(void)give("p/");
 	uint64_t since = receive("p/", 500);
@@ -263,7 +263,7 @@ TEST(keys_that_never_moved_keep_their_history)
 	assert_int_equal(history_since("", false), first);
 }
 
-TEST(oldest_of_more_than_100_takeovers_count_for_all_keys)
+TEST(beyond_100_moves_the_oldest_history_horizons_apply_to_all_keys)
 {
 	uint64_t since[101];
 	char prefix[20];
@@ -316,7 +316,7 @@ static void restore(uint64_t after)
 	ary_buf_release(&lines);
 }
 
-TEST(store_restored_from_a_shard_owns_nothing_until_somebody_says_so)
+TEST(restored_shard_owns_nothing_until_its_map_is_set)
 {
 	static const char all[] =
 		"{'p/':" AWAY("b") ",'r/':{'state':'away','at':'http://c','self':5}}";
@@ -382,7 +382,7 @@ TEST(imported_map_never_expires)
 	}
 }
 
-TEST(no_line_of_a_backup_ends_a_restore)
+TEST(imported_map_does_not_replace_a_restore_marker)
 {
 	char text[100];
 
@@ -395,7 +395,7 @@ TEST(no_line_of_a_backup_ends_a_restore)
 	assert_true(map_has(&b, "\"backup\":\"{}\""));
 }
 
-TEST(typed_map_must_name_the_keys_that_it_gives_away)
+TEST(manual_map_must_explicitly_route_away_existing_keys)
 {
 	store_test_set(&a, "m/1", "1");
 	store_test_set(&a, "z", "2");

@@ -120,7 +120,7 @@ static const struct {
 	{"a start shows records that are not committed", uncommitted_shown},
 };
 
-TEST(each_bug_is_found)
+TEST(crash_test_finds_each_injected_bug)
 {
 	uint64_t seed = number_from("ARYAVARTH_SEED", (uint64_t)time(NULL) * 1000000);
 	size_t missed = 0;

@@ -26,7 +26,7 @@ static bool has_met_jumps(const struct cluster_script_stats *stats)
 	return SANITIZED || (stats->jumps > 0 && stats->own_jumps > 0 && stats->jump_cuts > 0);
 }
 
-TEST(power_failure_breaks_no_promise_to_other_nodes)
+TEST(power_failure_keeps_acknowledged_entries_and_the_vote)
 {
 	uint64_t states = number_from("ARYAVARTH_CRASH_STATES", STATES / one_in());
 	uint64_t seed = number_from("ARYAVARTH_SEED", (uint64_t)time(NULL) * 1000000);
@@ -55,7 +55,7 @@ TEST(power_failure_breaks_no_promise_to_other_nodes)
 }
 
 /* In this script a compaction writes the archive while the commit thread seals a segment. */
-TEST(disk_stands_still_while_its_states_are_checked)
+TEST(crash_checker_tolerates_a_concurrent_compaction)
 {
 	struct cluster_script_stats stats = {.scripts = 0};
 	char why[MODEL_WHY_BYTES];

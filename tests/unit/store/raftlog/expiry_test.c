@@ -101,7 +101,7 @@ TEST(backup_has_no_expired_value)
 	assert_int_equal(count_lines(seq - 1), 2);
 }
 
-TEST(wall_clock_does_not_count_once_the_leader_has_told_the_time)
+TEST(follower_ignores_its_wall_clock_once_the_leader_sent_the_time)
 {
 	fault_env_set_wall_ms(follower.test.faults, start_ms + 5 * HOUR_MS);
 	assert_int_equal(store_test_count(&follower.test, 10), 2);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: in a cluster, too, memory that runs out and calls that fail are told as that, and cost
- * no data. A node founds a cluster, takes records, starts again, cuts some off, becomes the
- * leader and jumps to higher seqs, each time with another call failing. Then it must still have
- * every record that it has confirmed. If it had no room for records, it can take them again. */
+/* Promise: in a cluster, too, failed allocations and I/O calls are reported as such, and lose no
+ * data. A node bootstraps a cluster, appends records, restarts, truncates some, becomes the leader
+ * and jumps to higher seqs, each time with another call failing. Then it must still have every
+ * record that it has confirmed. If it had no room for records, it can take them again. */
 /* Tier: tsan_soak */
 #include <errno.h>
 
@@ -268,17 +268,17 @@ static void fail_everywhere(const struct fault *fault)
 	assert_in_range(nth, TRIES_MIN, TRIES_MAX);
 }
 
-TEST(memory_that_runs_out_costs_no_data)
+TEST(out_of_memory_loses_no_acknowledged_entry)
 {
 	fail_everywhere(NULL);
 }
 
-TEST(a_failing_disk_costs_no_data)
+TEST(io_error_loses_no_acknowledged_entry)
 {
 	fail_everywhere(&(struct fault){.kind = FAULT_KINDS});
 }
 
-TEST(a_full_disk_costs_no_data)
+TEST(full_disk_loses_no_acknowledged_entry)
 {
 	fail_everywhere(
 		&(struct fault){.kind = FAULT_FILE_WRITE, .os_errno = ENOSPC, .short_bytes = 100});

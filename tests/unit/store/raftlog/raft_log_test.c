@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: several nodes replicate one store. The followers have what the leader writes, nobody
- * sees what is not committed, and records that another leader does not have are cut off. */
+/* Promise: several nodes replicate one store. Followers get the leader's writes, uncommitted
+ * entries are invisible, and entries that a new leader lacks are truncated. */
 /* Tier: tsan */
 #include <errno.h>
 #include <stdio.h>
@@ -65,7 +65,7 @@ static void expect_same(void)
 	ary_buf_release(&theirs);
 }
 
-TEST(a_store_is_replicated_with_all_it_holds)
+TEST(bootstrap_replicates_the_existing_keys)
 {
 	struct ary_replicated_log log;
 
@@ -78,7 +78,7 @@ TEST(a_store_is_replicated_with_all_it_holds)
 	assert_int_equal(log.committed, log.last);
 }
 
-TEST(others_see_what_is_committed)
+TEST(follower_shows_only_committed_entries)
 {
 	found();
 	uint64_t seq = store_test_set(&leader.test, "new", "1");
@@ -96,7 +96,7 @@ TEST(others_see_what_is_committed)
 	expect_same();
 }
 
-TEST(a_start_shows_nothing_that_may_be_cut)
+TEST(restart_hides_uncommitted_entries)
 {
 	struct ary_replicated_log log;
 	struct ary_stats stats;
@@ -128,7 +128,7 @@ TEST(a_start_shows_nothing_that_may_be_cut)
 	store_test_expect(&other.test, "b", "3");
 }
 
-TEST(a_leader_cannot_cut_a_committed_entry)
+TEST(leader_cannot_truncate_a_committed_entry)
 {
 	found();
 	uint64_t seq = store_test_set(&leader.test, "a", "1");
@@ -140,7 +140,7 @@ TEST(a_leader_cannot_cut_a_committed_entry)
 	store_test_expect(&other.test, "a", "1");
 }
 
-TEST(a_leader_that_was_replaced_goes_on_with_its_uncommitted_entries)
+TEST(deposed_leader_applies_its_entries_once_committed)
 {
 	found();
 	leader.loses = true;
@@ -155,7 +155,7 @@ TEST(a_leader_that_was_replaced_goes_on_with_its_uncommitted_entries)
 	expect_same();
 }
 
-TEST(logs_are_sealed_and_merged_on_each_node)
+TEST(nodes_stay_equal_while_compacting_independently)
 {
 	char value[200];
 
@@ -190,7 +190,7 @@ TEST(logs_are_sealed_and_merged_on_each_node)
 }
 
 /* The quorum is lost. The node that is left founds a new cluster with all that it has. */
-TEST(a_node_that_is_left_founds_a_new_cluster)
+TEST(surviving_node_bootstraps_a_new_cluster_with_all_its_entries)
 {
 	struct ary_replicated_log log;
 
@@ -221,7 +221,7 @@ TEST(a_node_that_is_left_founds_a_new_cluster)
 	store_test_expect(&other.test, "open", "1");
 }
 
-TEST(logs_are_sealed_while_records_arrive_all_the_time)
+TEST(follower_rotates_segments_under_continuous_appends)
 {
 	struct ary_stats stats;
 
@@ -247,7 +247,7 @@ static struct ary_upload *upload_part(struct ary_bytes bytes)
 	return write.upload;
 }
 
-TEST(a_follower_goes_back_with_the_clock_of_its_leader)
+TEST(follower_time_follows_a_leader_clock_that_is_set_back)
 {
 	const uint64_t now_ms = ary_wall_ms(other.test.options.env);
 
@@ -266,7 +266,7 @@ TEST(a_follower_goes_back_with_the_clock_of_its_leader)
 	store_test_expect(&other.test, "ends", "ends");
 }
 
-TEST(a_new_term_ends_uploads)
+TEST(new_term_aborts_open_uploads)
 {
 	found();
 	struct ary_upload *upload = upload_part(ary_bytes_of("all of it"));
@@ -305,7 +305,7 @@ TEST(a_second_set_for_the_same_parts_is_refused)
 	store_test_expect(&other.test, "twin", NULL);
 }
 
-TEST(an_upload_in_a_group_that_took_too_long_is_dropped)
+TEST(upload_with_a_timed_out_part_is_dropped)
 {
 	static const char drop[] = "\"cmd\":\"Drop\"";
 
@@ -330,7 +330,7 @@ TEST(an_upload_in_a_group_that_took_too_long_is_dropped)
 	expect_same();
 }
 
-TEST(an_upload_takes_no_write_after_one_with_an_unknown_outcome)
+TEST(upload_refuses_writes_after_an_unknown_outcome)
 {
 	leader.test.options.part_bytes = 5;
 	found();
@@ -350,7 +350,7 @@ TEST(an_upload_takes_no_write_after_one_with_an_unknown_outcome)
 	node_reopen(&leader);
 }
 
-TEST(a_drop_that_had_no_space_comes_later)
+TEST(drop_record_of_an_upload_is_retried_after_enospc)
 {
 	static const char drop[] = "\"cmd\":\"Drop\"";
 
@@ -368,7 +368,7 @@ TEST(a_drop_that_had_no_space_comes_later)
 	expect_same();
 }
 
-TEST(a_large_value_outlives_the_leadership_of_its_node)
+TEST(uncommitted_large_value_survives_step_down_and_compaction)
 {
 	struct ary_value value;
 	struct ary_bytes bytes;
@@ -390,7 +390,7 @@ TEST(a_large_value_outlives_the_leadership_of_its_node)
 	ary_value_release(&value);
 }
 
-TEST(the_first_node_may_compact_before_it_is_leader)
+TEST(bootstrap_node_may_compact_before_its_election)
 {
 	store_test_open(&leader.test);
 	store_test_fill(&leader.test, 10);
@@ -418,7 +418,7 @@ static size_t count_jumps(void)
 	return count;
 }
 
-TEST(a_restore_jumps_once_on_every_node)
+TEST(restore_replicates_exactly_one_seq_jump)
 {
 	found();
 	assert_int_equal(node_try_restore(&leader, "a", SOURCE_SEQ), ARY_OK);
@@ -439,7 +439,7 @@ TEST(a_restore_jumps_once_on_every_node)
 	assert_int_equal(store_test_set(&other.test, "c", "1"), seq + 3);
 }
 
-TEST(a_cluster_that_may_not_jump_restores_only_seqs_that_it_has_reached)
+TEST(restore_of_a_future_seq_is_refused_if_jumps_are_disabled)
 {
 	found();
 	leader.may_jump = false;
@@ -474,7 +474,7 @@ TEST(the_next_leader_may_commit_a_jump_without_its_write)
 	expect_same();
 }
 
-TEST(a_jump_that_is_cut_gives_its_gap_back)
+TEST(truncating_a_jump_makes_its_seqs_available_again)
 {
 	struct ary_replicated_log log;
 
@@ -507,7 +507,7 @@ static void expect_few_terms(uint64_t first)
 	assert_int_equal(node_try_read(&leader, log.base), ARY_OK);
 }
 
-TEST(terms_and_jumps_are_forgotten_after_a_merge)
+TEST(term_table_is_trimmed_after_a_merge)
 {
 	uint64_t term = 2;
 
@@ -531,7 +531,7 @@ TEST(terms_and_jumps_are_forgotten_after_a_merge)
 	expect_few_terms(node_trim_terms(&leader));
 }
 
-TEST(a_new_segment_with_only_uncommitted_entries_keeps_the_base)
+TEST(rotation_with_uncommitted_entries_keeps_the_raft_log_base)
 {
 	struct ary_replicated_log before;
 	struct ary_replicated_log log;
@@ -549,7 +549,7 @@ TEST(a_new_segment_with_only_uncommitted_entries_keeps_the_base)
 	assert_true(store_count(other.test.path) > 3);
 }
 
-TEST(only_the_cluster_may_write)
+TEST(cluster_directory_opens_only_for_reading_without_raft)
 {
 	struct ary_error err;
 
@@ -565,7 +565,7 @@ TEST(only_the_cluster_may_write)
 }
 
 /* A node would retry NO_MEMORY for ever. */
-TEST(a_term_that_no_reader_accepts_is_no_lack_of_memory)
+TEST(out_of_range_term_is_corruption_and_not_out_of_memory)
 {
 	found();
 	assert_int_equal(node_try_become_leader(&other, ARY_SEQ_MAX + 1), ARY_CORRUPT);

@@ -57,7 +57,7 @@ TEST(damage_before_a_watermark_is_refused)
 	ary_buf_release(&whole);
 }
 
-TEST(damage_names_the_seqs_around_it)
+TEST(damage_error_names_the_surrounding_seqs)
 {
 	struct store_test *test = *state;
 
@@ -86,7 +86,7 @@ TEST(damage_in_a_closed_store_is_refused)
 	ary_buf_release(&whole);
 }
 
-TEST(flip_in_a_sealed_log_is_refused)
+TEST(bit_flip_in_a_sealed_segment_is_refused)
 {
 	struct store_test *test = *state;
 
@@ -104,7 +104,7 @@ TEST(flip_in_a_sealed_log_is_refused)
 	ary_buf_release(&whole);
 }
 
-TEST(sealed_log_cut_at_a_line_is_refused)
+TEST(sealed_segment_truncated_at_a_line_boundary_is_refused)
 {
 	struct store_test *test = *state;
 
@@ -146,7 +146,7 @@ TEST(bytes_after_a_seal_are_refused)
 	expect_corrupt(test, "1.log", offset_text(end));
 }
 
-TEST(missing_log_is_refused)
+TEST(missing_segment_is_refused)
 {
 	struct store_test *test = *state;
 
@@ -155,7 +155,7 @@ TEST(missing_log_is_refused)
 	expect_corrupt(test, "1.log", "missing");
 }
 
-TEST(missing_first_log_is_refused)
+TEST(missing_first_segment_is_refused)
 {
 	struct store_test *test = *state;
 
@@ -164,7 +164,7 @@ TEST(missing_first_log_is_refused)
 	expect_corrupt(test, "0.log", "missing");
 }
 
-TEST(log_under_another_name_is_refused)
+TEST(segment_under_the_wrong_file_name_is_refused)
 {
 	struct store_test *test = *state;
 
@@ -175,7 +175,7 @@ TEST(log_under_another_name_is_refused)
 	ary_buf_release(&other);
 }
 
-TEST(logs_of_one_number_twice_are_refused)
+TEST(duplicated_segment_is_refused)
 {
 	struct store_test *test = *state;
 
@@ -199,7 +199,7 @@ static void expect_unsupported(struct store_test *test, struct ary_buf *contents
 	contents->size = 0;
 }
 
-TEST(what_a_later_version_wrote_is_refused)
+TEST(data_from_a_newer_release_is_refused)
 {
 	static const char *log = "{\"seq\":1,\"time\":1,\"cmd\":\"Log\",\"version\":%d,\"log\":0,"
 				 "\"durability\":\"always\"";
@@ -228,7 +228,7 @@ static void make_base(struct store_test *test)
 	assert_int_equal(file_bytes(test->path, "1.log"), 0);
 }
 
-TEST(damage_in_a_merge_before_an_empty_log_is_refused)
+TEST(damaged_merge_before_an_empty_segment_is_refused)
 {
 	struct store_test *test = *state;
 
@@ -247,7 +247,7 @@ TEST(damage_in_a_merge_before_an_empty_log_is_refused)
 	ary_buf_release(&whole);
 }
 
-TEST(merge_cut_short_before_an_empty_log_is_refused)
+TEST(truncated_merge_before_an_empty_segment_is_refused)
 {
 	struct store_test *test = *state;
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a store that is large enough to be loaded by two threads is opened as any other: every
- * change in its order, all counted; and memory that runs out meanwhile is told as that. */
+/* Promise: a store large enough to be loaded by two threads recovers every change in order, with
+ * correct statistics. A failed allocation during the load is reported as out of memory. */
 /* Tier: tsan */
 #include <stdio.h>
 #include <string.h>
@@ -63,7 +63,7 @@ static void expect_all(struct store_test *test)
 		store_test_expect(test, key_of(i, key), is_removal(i) ? NULL : value_of(i, value));
 }
 
-TEST(a_large_store_is_opened_as_it_was)
+TEST(parallel_load_recovers_all_keys_and_stats)
 {
 	struct store_test *test = *state;
 
@@ -81,7 +81,7 @@ TEST(a_large_store_is_opened_as_it_was)
 	expect_all(test);
 }
 
-TEST(memory_that_runs_out_is_told_as_that)
+TEST(parallel_load_reports_out_of_memory)
 {
 	struct store_test *test = *state;
 	enum ary_status status = ARY_NO_MEMORY;

@@ -106,7 +106,7 @@ static bool restart_in(uint64_t limit_bytes)
 	return fits;
 }
 
-TEST(keys_whose_tombstones_a_merge_has_dropped_take_no_room)
+TEST(replay_fits_the_memory_limit_after_tombstones_were_dropped)
 {
 	test->options.rotate_bytes = 1 << 20;
 	test->options.merge_bytes_max = 512;
@@ -124,7 +124,7 @@ TEST(keys_whose_tombstones_a_merge_has_dropped_take_no_room)
 		store_test_expect(test, name('a', i), "new");
 }
 
-TEST(replaced_large_values_take_no_room)
+TEST(replay_keeps_no_memory_for_overwritten_large_values)
 {
 	enum { VALUES = 3000, VALUE_BYTES = 2000 };
 
@@ -138,7 +138,7 @@ TEST(replaced_large_values_take_no_room)
 	large_expect(test->store, "replaced", VALUES, VALUE_BYTES);
 }
 
-TEST(keys_of_the_hint_file_are_freed_too)
+TEST(replay_frees_deleted_keys_loaded_from_the_hint_file)
 {
 	test->options.checkpoint_bytes_min = LISTED_BYTES_MIN;
 	store_test_open(test);
@@ -194,7 +194,7 @@ TEST(torn_batch_removes_no_key)
 	store_test_expect(test, "first", "old");
 }
 
-TEST(start_fails_if_a_trusted_record_vanishes)
+TEST(start_fails_if_a_record_seen_by_the_lookahead_vanishes)
 {
 	struct ary_error err;
 

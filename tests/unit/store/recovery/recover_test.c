@@ -99,7 +99,7 @@ TEST(garbage_after_the_end_is_cut)
 	}
 }
 
-TEST(intact_lines_behind_a_hole_are_cut_with_it)
+TEST(intact_lines_after_a_hole_in_the_tail_are_truncated)
 {
 	struct store_test *test = *state;
 	struct ary_buf tail = {0};
@@ -139,7 +139,7 @@ TEST(line_whose_seq_does_not_rise_is_cut)
 	ary_buf_release(&tail);
 }
 
-TEST(empty_last_log_of_a_rotation_that_did_not_happen_is_removed)
+TEST(empty_segment_of_an_interrupted_rotation_is_removed)
 {
 	struct store_test *test = *state;
 
@@ -157,7 +157,7 @@ TEST(empty_last_log_of_a_rotation_that_did_not_happen_is_removed)
 }
 
 /* The predecessor's group with its Seal line never was confirmed. */
-TEST(torn_seal_before_an_empty_log_is_cut)
+TEST(torn_seal_before_an_empty_segment_is_cut)
 {
 	struct store_test *test = *state;
 
@@ -175,7 +175,7 @@ TEST(torn_seal_before_an_empty_log_is_cut)
 	store_test_expect(test, "b", "2");
 }
 
-TEST(empty_last_log_after_a_sealed_one_is_used)
+TEST(empty_last_segment_after_a_sealed_one_is_used)
 {
 	struct store_test *test = *state;
 
@@ -192,7 +192,7 @@ TEST(empty_last_log_after_a_sealed_one_is_used)
 	store_test_expect(test, "b", "2");
 }
 
-TEST(sealed_log_without_a_successor_gets_one)
+TEST(sealed_last_segment_gets_a_successor)
 {
 	struct store_test *test = *state;
 
@@ -206,7 +206,7 @@ TEST(sealed_log_without_a_successor_gets_one)
 	store_test_expect(test, "b", "2");
 }
 
-TEST(torn_first_line_of_the_last_log_is_cut)
+TEST(torn_first_line_of_the_last_segment_is_cut)
 {
 	struct store_test *test = *state;
 
@@ -227,7 +227,7 @@ TEST(torn_first_line_of_the_last_log_is_cut)
 	ary_buf_release(&whole);
 }
 
-TEST(torn_first_line_of_the_first_log_is_an_empty_store)
+TEST(torn_first_line_of_the_first_segment_gives_an_empty_store)
 {
 	struct store_test *test = *state;
 
@@ -257,7 +257,7 @@ TEST(temporary_files_are_removed)
 	store_test_expect_filled(test, 3);
 }
 
-TEST(foreign_names_are_left_alone)
+TEST(foreign_files_are_left_alone)
 {
 	static const char *const names[] = {"7",       "07.log",    "3.log.log",
 					    "1.log~",  "notes.txt", "-1.log",
@@ -280,7 +280,7 @@ TEST(foreign_names_are_left_alone)
 		assert_int_equal(file_bytes(test->path, names[i]), 5);
 }
 
-TEST(logs_below_a_base_are_removed)
+TEST(segments_below_a_base_segment_are_removed)
 {
 	struct store_test *test = *state;
 
@@ -353,7 +353,7 @@ TEST(missing_directory_is_not_found)
 	assert_int_equal(access(test->path, F_OK), -1);
 }
 
-TEST(directory_that_is_no_store_is_left_alone)
+TEST(non_store_directory_is_left_alone)
 {
 	struct store_test *test = *state;
 	struct ary_error err;
@@ -439,7 +439,7 @@ TEST(closed_store_ends_with_a_clean_mark)
 }
 
 /* A write may have been undone after the Mark, and the cut not be on disk. */
-TEST(closed_store_is_synced_before_it_is_served)
+TEST(cleanly_closed_store_is_synced_before_serving)
 {
 	struct store_test *test = *state;
 	struct ary_error err;
@@ -466,7 +466,7 @@ static void tell(void *context, uint64_t done_bytes, uint64_t total_bytes)
 	*last = done_bytes;
 }
 
-TEST(progress_is_told)
+TEST(recovery_reports_progress)
 {
 	struct store_test *test = *state;
 	uint64_t last = 0;

@@ -334,7 +334,7 @@ static bool salvage_finds_mixture(void)
 	return is_mixed;
 }
 
-TEST(old_low_log_below_new_merges_is_refused)
+TEST(copy_mixing_an_old_segment_with_newer_merges_is_refused)
 {
 	char before[TMPDIR_PATH_BYTES];
 
@@ -351,7 +351,7 @@ TEST(old_low_log_below_new_merges_is_refused)
 	assert_true(salvage_finds_mixture());
 }
 
-TEST(a_missing_log_is_no_mixture)
+TEST(missing_segment_is_not_reported_as_a_mixed_copy)
 {
 	char after[TMPDIR_PATH_BYTES];
 
@@ -391,7 +391,7 @@ static void write_meanwhile(void *context, enum fault_kind kind, const char *nam
 }
 
 /* The merge drops values that were replaced after it had begun. */
-TEST(last_log_from_before_the_end_of_a_merge_is_refused)
+TEST(copy_whose_last_segment_predates_a_merge_is_refused)
 {
 	logs_begin(&store);
 	int a = logs_fill(&store, 'a');

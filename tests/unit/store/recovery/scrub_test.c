@@ -64,12 +64,12 @@ static void find_damage(struct store_test *test, uint64_t rotate_bytes)
 	assert_non_null(strstr(err.text, "0.log: damaged at offset"));
 }
 
-TEST(damage_to_what_was_not_read_is_found)
+TEST(scrub_finds_damage_in_a_segment_skipped_at_start)
 {
 	find_damage(*state, 10000);
 }
 
-TEST(damage_to_the_last_log_is_found)
+TEST(scrub_finds_damage_in_the_last_segment)
 {
 	find_damage(*state, 1 << 20);
 }
@@ -124,7 +124,7 @@ static int count_nameless(void)
 }
 
 /* What a compaction has replaced takes no room for having been proved. */
-TEST(logs_that_are_replaced_are_released)
+TEST(scrub_releases_segments_replaced_by_compaction)
 {
 	struct store_test *test = *state;
 
@@ -148,7 +148,7 @@ TEST(logs_that_are_replaced_are_released)
 
 /* Writes go on during the scrub, also to the segment that it reads, and the scrub may be stopped at
  * any time. */
-TEST(proof_is_in_nobodys_way)
+TEST(scrub_blocks_neither_writes_nor_close)
 {
 	struct store_test *test = *state;
 
@@ -189,7 +189,7 @@ static void open_without_proof(struct store_test *test)
 }
 
 /* What was not read is not called proved. */
-TEST(log_that_cannot_be_read_is_told)
+TEST(unreadable_segment_is_logged_as_a_failed_scrub)
 {
 	struct store_test *test = *state;
 	char path[TMPDIR_PATH_BYTES];

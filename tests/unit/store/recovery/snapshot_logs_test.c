@@ -27,7 +27,7 @@ static struct ary_buf write_snapshot(struct store_test *test)
 
 /* An older copy replaces the segments. It grows, and is compacted, until each segment that SNAPSHOT
  * names is as it was, or in a merge that is new enough. */
-TEST(older_logs_do_not_grow_into_it)
+TEST(hint_file_is_not_applied_to_restored_segments_that_grew_again)
 {
 	struct store_test *test = *state;
 	char older[TMPDIR_PATH_BYTES];
@@ -61,7 +61,7 @@ TEST(older_logs_do_not_grow_into_it)
 
 /* A copy has a segment from before its last merge, and a SNAPSHOT from after that merge. SNAPSHOT
  * lists the segment with the removals, so a start with it would not read them. */
-TEST(log_from_before_its_last_merge_is_noticed)
+TEST(segment_older_than_the_hint_file_revives_no_deleted_key)
 {
 	struct store_test *test = *state;
 

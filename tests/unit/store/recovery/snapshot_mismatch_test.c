@@ -51,7 +51,7 @@ static void edit(struct store_test *test, const char *from, const char *to)
 	ary_buf_release(&log);
 }
 
-TEST(a_merge_keeps_a_segment_that_lacks_a_key_of_the_index)
+TEST(merge_fails_safely_if_a_segment_lacks_an_indexed_key)
 {
 	struct store_test *test = *state;
 
@@ -94,7 +94,7 @@ TEST(a_key_that_a_merge_has_missed_can_be_overwritten)
 	store_test_expect_filled(test, KEYS);
 }
 
-TEST(a_part_that_the_value_never_had_is_damage)
+TEST(reading_a_part_unknown_to_the_hint_file_reports_damage)
 {
 	struct store_test *test = *state;
 	struct ary_value value;

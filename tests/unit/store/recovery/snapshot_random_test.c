@@ -353,7 +353,7 @@ static void run_store(uint64_t rounds)
 	store_test_end(&test);
 }
 
-TEST(start_with_a_snapshot_is_one_without)
+TEST(start_from_the_hint_file_equals_a_full_replay)
 {
 	uint64_t seed = number_from("ARYAVARTH_SEED", (uint64_t)time(NULL));
 	uint64_t rounds = number_from("ARYAVARTH_ROUNDS", ROUNDS / one_in());

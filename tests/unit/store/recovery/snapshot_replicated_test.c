@@ -90,7 +90,7 @@ static void merge_stale(void)
 	assert_true(store_test_stats(&node.test).log_bytes < bytes);
 }
 
-TEST(an_older_term_ends_no_upload)
+TEST(replaying_an_older_term_keeps_a_later_large_value)
 {
 	node_open(&node);
 	node_become_leader(&node, 2);
@@ -112,7 +112,7 @@ TEST(an_older_term_ends_no_upload)
 
 /* SNAPSHOT lacks a value because of a later one. The later one is committed, but there was no room
  * for the Mark that says so, and WATERMARK is gone. */
-TEST(a_start_knows_what_was_committed)
+TEST(hint_file_preserves_the_commit_index)
 {
 	char last[ARY_FILENAME_BYTES];
 
@@ -167,7 +167,7 @@ static void expect_open_finds_damage(void)
 	assert_int_equal(node_try_open(&node), ARY_CORRUPT);
 }
 
-TEST(damage_found_in_the_background_heals)
+TEST(damage_found_by_the_scrub_is_flagged_for_repair)
 {
 	open_damaged("damaged");
 	while (atomic_load(&damages) == 0)
@@ -178,7 +178,7 @@ TEST(damage_found_in_the_background_heals)
 	expect_open_finds_damage();
 }
 
-TEST(damage_found_by_a_read_heals)
+TEST(damage_found_by_a_read_is_flagged_for_repair)
 {
 	struct ary_value value;
 
@@ -191,7 +191,7 @@ TEST(damage_found_by_a_read_heals)
 }
 
 /* While the store runs, and without a compaction. */
-TEST(a_follower_writes_one_too)
+TEST(follower_writes_a_hint_file)
 {
 	static struct node other;
 	int writes = 0;
@@ -216,7 +216,7 @@ TEST(a_follower_writes_one_too)
 
 /* The record with the placement is in a segment that SNAPSHOT lists. After a copy from another
  * node, the next segment may lack the format version, so SNAPSHOT has it, too. */
-TEST(a_start_knows_that_the_cluster_has_placements)
+TEST(hint_file_preserves_the_sharded_flag)
 {
 	const struct ary_placement_step step = {
 		.placement = {.prefix = ary_bytes_of("p/"), .to = ary_bytes_of("http://b")},

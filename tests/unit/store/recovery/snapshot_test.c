@@ -113,7 +113,7 @@ static void expect_ignored(struct store_test *test, const struct ary_buf *expect
 	store_test_kill(test);
 }
 
-TEST(store_is_that_of_a_replay)
+TEST(start_from_the_hint_file_equals_a_full_replay)
 {
 	struct store_test *test = *state;
 
@@ -123,7 +123,7 @@ TEST(store_is_that_of_a_replay)
 	large_expect(test->store, "large", 3, LARGE_BYTES);
 }
 
-TEST(store_goes_on)
+TEST(store_loaded_from_the_hint_file_handles_writes_and_compactions)
 {
 	struct store_test *test = *state;
 
@@ -147,7 +147,7 @@ TEST(store_goes_on)
 }
 
 /* A value that has expired stays in the index until a record says so, and that needs its key. */
-TEST(expired_value_waits_for_its_record)
+TEST(expired_key_without_an_expire_record_is_loaded_but_hidden)
 {
 	struct store_test *test = *state;
 	uint64_t now_ms = ary_wall_ms(test->options.env);
@@ -169,7 +169,7 @@ TEST(expired_value_waits_for_its_record)
 }
 
 /* A close begins a segment for its last lines, so that all others are listed. */
-TEST(only_later_logs_are_read)
+TEST(start_replays_only_segments_newer_than_the_hint_file)
 {
 	struct store_test *test = *state;
 	struct ary_buf expected = make(test);
@@ -193,7 +193,7 @@ TEST(only_later_logs_are_read)
 }
 
 /* A merge leaves SNAPSHOT as it is. The next start reads the merged segments, and no others. */
-TEST(merged_logs_are_read)
+TEST(hint_file_stays_usable_after_a_merge)
 {
 	struct store_test *test = *state;
 	struct ary_buf expected = make(test);
@@ -218,7 +218,7 @@ TEST(merged_logs_are_read)
 }
 
 /* While the store runs, SNAPSHOT is written after a segment is sealed. */
-TEST(killed_store_has_one)
+TEST(hint_file_written_at_rotation_is_used_after_a_kill)
 {
 	struct store_test *test = *state;
 
@@ -235,7 +235,7 @@ TEST(killed_store_has_one)
 
 /* A merge made everything before it durable. So if it is the last segment, nothing was lost,
  * whatever the mode in the segments before it, which a start with SNAPSHOT does not read. */
-TEST(last_merge_needs_no_jump)
+TEST(seq_after_a_final_merge_is_equal_with_and_without_the_hint_file)
 {
 	struct store_test *test = *state;
 
@@ -262,7 +262,7 @@ TEST(last_merge_needs_no_jump)
 }
 
 /* It would still have the names of removed keys. */
-TEST(full_compaction_removes_it)
+TEST(full_compaction_removes_the_hint_file)
 {
 	struct store_test *test = *state;
 	struct ary_buf expected = make(test);
@@ -302,7 +302,7 @@ static void watch_call(void *context, enum fault_kind kind, const char *name)
 }
 
 /* It lacks a value because of a later one. If a power failure took that, the key had none. */
-TEST(later_log_is_synced_first)
+TEST(active_segment_is_synced_before_the_hint_file_is_published)
 {
 	struct store_test *test = *state;
 	struct watch watch = {.is_dirty = false};
@@ -325,7 +325,7 @@ TEST(later_log_is_synced_first)
 }
 
 /* The name of a new segment may be the one that is not on disk. */
-TEST(unsynced_name_ends_writing)
+TEST(failed_directory_sync_makes_the_store_read_only)
 {
 	struct store_test *test = *state;
 	struct ary_buf expected = make(test);
@@ -343,7 +343,7 @@ TEST(unsynced_name_ends_writing)
 	ary_buf_release(&expected);
 }
 
-TEST(damaged_one_is_ignored)
+TEST(damaged_hint_file_is_ignored)
 {
 	struct store_test *test = *state;
 	struct ary_buf expected = make(test);
@@ -370,7 +370,7 @@ TEST(damaged_one_is_ignored)
 	ary_buf_release(&expected);
 }
 
-TEST(one_of_another_version_is_ignored)
+TEST(hint_file_of_another_version_is_ignored)
 {
 	struct store_test *test = *state;
 	struct ary_buf expected = make(test);
@@ -393,7 +393,7 @@ TEST(one_of_another_version_is_ignored)
 }
 
 /* Without the later segment, the values there are gone, and older ones are back. */
-TEST(log_that_became_shorter_is_noticed)
+TEST(truncated_segment_fails_the_open)
 {
 	struct store_test *test = *state;
 	struct ary_buf expected = make(test);
@@ -411,7 +411,7 @@ TEST(log_that_became_shorter_is_noticed)
 }
 
 /* The limit counts what an open would have to read. */
-TEST(small_store_has_none)
+TEST(hint_file_is_not_written_below_the_size_threshold)
 {
 	struct store_test *test = *state;
 
@@ -444,7 +444,7 @@ TEST(small_store_has_none)
 	ary_buf_release(&second);
 }
 
-TEST(leftovers_are_removed)
+TEST(leftover_temporary_and_checkpoint_files_are_removed)
 {
 	static const char *const names[] = {ARY_FILENAME_SNAPSHOT_TEMPORARY,
 					    "../" ARY_FILENAME_CHECKPOINT};
@@ -461,7 +461,7 @@ TEST(leftovers_are_removed)
 }
 
 /* Whatever fails while it is written: the store is closed, and opens as it was. */
-TEST(failed_write_of_it_is_no_error)
+TEST(failed_hint_file_write_does_not_fail_the_close)
 {
 	static const char name[] = ARY_FILENAME_SNAPSHOT_TEMPORARY;
 	static const struct fault faults[] = {
@@ -500,7 +500,7 @@ TEST(failed_write_of_it_is_no_error)
 	expect_same(test);
 }
 
-TEST(it_needs_room_beside_the_reserve)
+TEST(hint_file_is_not_written_on_a_nearly_full_disk)
 {
 	struct store_test *test = *state;
 
@@ -521,7 +521,7 @@ TEST(it_needs_room_beside_the_reserve)
 	assert_true(file_exists(test->path, ARY_FILENAME_SNAPSHOT));
 }
 
-TEST(unreadable_one_is_ignored)
+TEST(unreadable_hint_file_is_ignored)
 {
 	static const char name[] = ARY_FILENAME_SNAPSHOT;
 	static const struct fault faults[] = {

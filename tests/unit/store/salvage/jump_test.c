@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: the gap before a Jump hides no loss. If the line before a Jump, the Jump itself or the
  * line after it is missing, the store does not open, and a salvage lists that loss. An intact gap
- * is no loss. */
+ * is not a loss. */
 /* Tier: tsan */
 #include <string.h>
 
@@ -130,7 +130,7 @@ static void expect_gap(const char *lost, uint64_t low, uint64_t high)
 	assert_int_equal(loss.seq_before, high);
 }
 
-TEST(the_gap_of_a_jump_is_no_loss)
+TEST(seq_gap_of_a_jump_is_not_reported_as_a_loss)
 {
 	node_open(&node);
 	store_test_close(&node.test);
@@ -157,7 +157,7 @@ TEST(a_lost_line_after_a_jump_is_noticed)
 }
 
 /* The damaged bytes had no record: the Jump says which record it follows. */
-TEST(a_damaged_mark_before_a_jump_is_no_loss)
+TEST(damaged_mark_before_a_jump_is_not_reported_as_a_loss)
 {
 	struct ary_buf log = file_read(node.test.path, "0.log");
 	const struct ary_bytes jump = find_line(&log, "\"Jump\"");

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: the list of a salvage says what a person needs to know: which batch is incomplete, which
- * segments are missing, and nothing of locations where no data can have been. */
+/* Promise: the loss report of a salvage names incomplete batches and missing segments. It omits
+ * damage at locations that cannot have held data. */
 /* Tier: tsan */
 #include <string.h>
 
@@ -126,7 +126,7 @@ TEST(an_incomplete_batch_is_listed)
 }
 
 /* What was lost of a key does it no harm if the key was written or removed later. */
-TEST(a_later_write_or_removal_is_listed)
+TEST(loss_report_notes_a_later_write_or_delete_of_the_key)
 {
 	struct store_test *test = *state;
 
@@ -150,7 +150,7 @@ TEST(a_later_write_or_removal_is_listed)
 }
 
 /* A time that only a Mark states is not the time of the new store. */
-TEST(a_time_ahead_ends_nothing)
+TEST(future_time_in_a_mark_expires_no_value)
 {
 	struct store_test *test = *state;
 	uint64_t now_ms = ary_wall_ms(test->options.env);
@@ -173,7 +173,7 @@ TEST(a_time_ahead_ends_nothing)
 	assert_true(atomic_load(&test->store->latest_ms) >= now_ms + 2 * day_ms);
 }
 
-TEST(a_damaged_newline_is_no_loss)
+TEST(damaged_newline_is_not_reported_as_a_loss)
 {
 	struct store_test *test = *state;
 
@@ -190,7 +190,7 @@ TEST(a_damaged_newline_is_no_loss)
 	store_test_expect_filled(test, 5);
 }
 
-TEST(lines_without_data_are_no_loss)
+TEST(damaged_control_records_are_not_reported_as_losses)
 {
 	struct store_test *test = *state;
 
@@ -202,7 +202,7 @@ TEST(lines_without_data_are_no_loss)
 	store_test_expect_filled(test, 60);
 }
 
-TEST(a_merge_may_have_replaced_a_missing_log)
+TEST(segments_missing_below_a_damaged_merge_are_a_possible_loss)
 {
 	struct store_test *test = *state;
 
@@ -225,7 +225,7 @@ TEST(a_merge_may_have_replaced_a_missing_log)
 }
 
 /* Zeros may hide where lines begin, and take more room than any line. */
-TEST(lines_behind_a_large_hole_are_found)
+TEST(records_after_a_large_hole_are_recovered)
 {
 	enum { HOLE_BYTES = 20 * 1024 * 1024 };
 	struct store_test *test = *state;
@@ -252,7 +252,7 @@ TEST(lines_behind_a_large_hole_are_found)
 
 /* A segment of another store is among the segments. Its lines have numbers that were used
  * before. */
-TEST(a_log_of_another_store_is_listed)
+TEST(segment_of_another_store_is_reported_as_misplaced)
 {
 	struct store_test *test = *state;
 
@@ -272,7 +272,7 @@ TEST(a_log_of_another_store_is_listed)
 }
 
 /* The blocks around those that the disk cannot read are read. */
-TEST(an_unreadable_block_is_damage)
+TEST(unreadable_block_loses_only_its_own_records)
 {
 	enum { KEYS = 300, BLOCK_BYTES = 4096 };
 	struct store_test *test = *state;
@@ -301,7 +301,7 @@ TEST(an_unreadable_block_is_damage)
 			 KEYS - (loss->seq_before - loss->seq_after - 1));
 }
 
-TEST(the_new_store_goes_on_above_all_numbers)
+TEST(salvaged_store_continues_far_above_the_old_revisions)
 {
 	struct store_test *test = *state;
 
@@ -318,7 +318,7 @@ TEST(the_new_store_goes_on_above_all_numbers)
 
 /* The new store still has values that were removed. A compaction that does not reach their segment
  * must keep the removals. */
-TEST(compactions_bring_nothing_back)
+TEST(compaction_after_salvage_revives_no_deleted_key)
 {
 	struct store_test *test = *state;
 
@@ -361,7 +361,7 @@ static void expect_no_part(struct store_test *test, const char *path, uint64_t k
 	assert_int_equal(ary_store_close(store, NULL), ARY_OK);
 }
 
-TEST(a_part_is_never_taken_for_the_whole)
+TEST(failed_salvage_leaves_no_partial_store_that_opens)
 {
 	static const enum fault_kind kinds[] = {
 		FAULT_FILE_CREATE,

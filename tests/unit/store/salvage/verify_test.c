@@ -72,7 +72,7 @@ static void make_log_with(struct store_test *test, const char *body)
 	ary_buf_release(&lines);
 }
 
-TEST(value_that_cannot_be_read_is_found)
+TEST(undecodable_value_is_reported_as_damage)
 {
 	static const char *const bodies[] = {
 		"{\"seq\":2,\"time\":1,\"cmd\":\"Set\",\"key\":\"k\",\"value\":\"\\ud800\"",
@@ -100,7 +100,7 @@ TEST(value_that_cannot_be_read_is_found)
 	assert_int_equal(report.sets, 2);
 }
 
-TEST(later_version_is_no_damage_and_not_fine)
+TEST(record_of_a_newer_release_is_reported_as_unsupported)
 {
 	struct store_test *test = *state;
 	struct told told;
@@ -112,7 +112,7 @@ TEST(later_version_is_no_damage_and_not_fine)
 }
 
 /* Each segment in turn cannot be read. The others are still verified, with the same counts. */
-TEST(log_that_cannot_be_read_does_not_stop_it)
+TEST(verify_continues_after_an_unreadable_segment)
 {
 	struct store_test *test = *state;
 	struct told whole;
@@ -199,7 +199,7 @@ static void open_meanwhile(void *context, enum fault_kind kind, const char *name
 	file_write(test->path, "../LOCK", ary_bytes_of("1\n"));
 }
 
-TEST(store_opened_meanwhile_is_not_called_fine)
+TEST(store_opened_during_verify_is_reported_as_locked)
 {
 	struct store_test *test = *state;
 	struct ary_verify_report report;
@@ -217,7 +217,7 @@ TEST(store_opened_meanwhile_is_not_called_fine)
 	assert_int_equal(verify(test, &told, &report, &err), ARY_OK);
 }
 
-TEST(what_is_no_store_is_not_found)
+TEST(missing_store_is_not_found_and_an_empty_store_is_valid)
 {
 	struct store_test *test = *state;
 	struct ary_verify_report report;

@@ -2,7 +2,7 @@
 /* Promise: on a volume of any size, with any fills, deletes, uploads and power cuts:
  * - deletes always lead out of a full disk;
  * - no write is refused that dropping history would admit;
- * - every answer about the past is right or "forgotten", also while `history_except` changes.
+ * - every point-in-time read is right or "forgotten", also while `history_except` changes.
  *
  * ARYAVARTH_SEED repeats a run, and ARYAVARTH_VOLUMES says how many volumes it has. */
 /* Tier: tsan */
@@ -264,7 +264,7 @@ static void try_volume(uint64_t seed)
 	cut.has_happened = false;
 }
 
-TEST(full_volumes_have_a_way_out_and_a_true_history)
+TEST(deletes_recover_a_full_volume_and_history_stays_correct)
 {
 	uint64_t seed = number_from("ARYAVARTH_SEED", (uint64_t)time(NULL) * 1000);
 	uint64_t volumes = number_from("ARYAVARTH_VOLUMES", SANITIZED ? 2 : sample_of(90));

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: history yields only when its space is needed, oldest first, and only if that helps. */
+/* Promise: history is dropped only when its space is needed, oldest first, and only if that
+ * helps. */
 /* Tier: tsan */
 #include <stdio.h>
 #include <stdlib.h>
@@ -112,7 +113,7 @@ static void expect_headroom_and_newest_history(void)
 	assert_true(volume_remembers(&volume, &versions[1000], versions[1000].seq));
 }
 
-TEST(own_writes_leave_a_tenth_free_and_the_newest_history)
+TEST(old_history_is_dropped_to_keep_a_tenth_of_the_volume_free)
 {
 	begin(VOLUME_BYTES);
 	expect_headroom_and_newest_history();
@@ -128,7 +129,7 @@ TEST(volume_that_others_have_filled_keeps_a_tenth_of_the_capacity_free)
 	expect_headroom_and_newest_history();
 }
 
-TEST(another_program_costs_no_history_while_writes_fit)
+TEST(disk_use_by_another_program_drops_no_history_while_writes_fit)
 {
 	begin(VOLUME_BYTES);
 	uint64_t before = fill(30);
@@ -140,7 +141,7 @@ TEST(another_program_costs_no_history_while_writes_fit)
 	expect_whole_history(before);
 }
 
-TEST(history_that_is_too_small_to_help_stays)
+TEST(history_too_small_to_make_room_for_a_write_is_kept)
 {
 	begin(VOLUME_BYTES);
 	uint64_t before = fill(1);
@@ -154,7 +155,7 @@ TEST(history_that_is_too_small_to_help_stays)
 }
 
 /* The history is smaller than the reserve, and the store has not measured the loss yet. */
-TEST(delete_that_the_system_refuses_gets_the_space_of_history)
+TEST(history_is_dropped_when_a_delete_gets_enospc)
 {
 	begin(VOLUME_BYTES);
 	(void)fill(2);
@@ -165,7 +166,7 @@ TEST(delete_that_the_system_refuses_gets_the_space_of_history)
 	assert_int_equal(set(notes[1].key, 0), ARY_OK);
 }
 
-TEST(merge_for_a_write_gets_the_space_of_history_for_its_seal)
+TEST(history_is_dropped_so_that_a_merge_can_unblock_a_write)
 {
 	begin(VOLUME_BYTES);
 	(void)fill(2);
@@ -189,7 +190,7 @@ static enum sim_verdict enforce_quota(void *context, struct sim_call *call)
 		       : SIM_DO;
 }
 
-TEST(history_yields_to_a_disk_quota_only_while_that_helps)
+TEST(history_is_dropped_under_a_disk_quota_only_while_that_helps)
 {
 	begin(VOLUME_BYTES);
 	(void)fill(2);
@@ -247,7 +248,7 @@ TEST(reader_of_the_segments_postpones_merges_and_costs_no_history)
 	set_notes(2, VALUE_BYTES);
 }
 
-TEST(writes_wait_for_stale_bytes_that_are_worth_no_automatic_merge)
+TEST(write_on_a_full_disk_waits_for_a_merge_below_the_stale_threshold)
 {
 	begin(VOLUME_BYTES);
 	(void)fill(100);
@@ -256,7 +257,7 @@ TEST(writes_wait_for_stale_bytes_that_are_worth_no_automatic_merge)
 }
 
 /* Compaction starts only when the busy key has filled the volume. */
-TEST(excepted_writes_that_outrun_compaction_cost_no_history)
+TEST(excepted_writes_that_outrun_compaction_drop_no_history)
 {
 	begin(VOLUME_BYTES);
 	volume.options.history_except = "busy";
@@ -272,7 +273,7 @@ TEST(excepted_writes_that_outrun_compaction_cost_no_history)
 	expect_whole_history(before);
 }
 
-TEST(tombstones_of_excepted_keys_go_before_history)
+TEST(tombstones_of_excepted_keys_are_dropped_before_history)
 {
 	char key[256];
 
@@ -306,7 +307,7 @@ TEST(reader_postpones_no_merge_that_frees_space)
 }
 
 /* The volume was larger when the segment was written. */
-TEST(oversized_segment_names_the_bytes_that_lead_out)
+TEST(error_for_an_oversized_segment_names_the_bytes_to_free)
 {
 	begin(UINT64_C(400) * VOLUME_BYTES);
 	(void)fill(1);

@@ -30,7 +30,7 @@ static uint64_t restart_on_full_disk(struct store_test *test, uint64_t *seq_out)
 	return id;
 }
 
-TEST(full_disk_and_a_crash_extend_no_timeline)
+TEST(new_revision_gets_a_new_timeline_despite_full_disk_and_crash)
 {
 	struct store_test *test = *state;
 	uint64_t seq;
@@ -43,7 +43,7 @@ TEST(full_disk_and_a_crash_extend_no_timeline)
 	assert_int_not_equal(ary_timeline_of(test->store, seq), first);
 }
 
-TEST(close_saves_what_a_full_disk_has_refused)
+TEST(close_saves_the_timelines_after_a_full_disk_at_start)
 {
 	struct store_test *test = *state;
 	uint64_t seq;
@@ -54,7 +54,7 @@ TEST(close_saves_what_a_full_disk_has_refused)
 	assert_int_equal(ary_timeline_of(test->store, seq), first);
 }
 
-TEST(restarts_without_a_write_take_no_room)
+TEST(restarts_without_a_write_do_not_grow_the_timeline_list)
 {
 	struct store_test *test = *state;
 
@@ -67,7 +67,7 @@ TEST(restarts_without_a_write_take_no_room)
 	assert_int_equal(test->store->timelines.count, 2);
 }
 
-TEST(oldest_timeline_is_forgotten)
+TEST(oldest_timeline_is_dropped_at_the_limit)
 {
 	struct store_test *test = *state;
 	struct ary_buf text = {.size = 0};

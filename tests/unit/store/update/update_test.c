@@ -159,7 +159,7 @@ TEST(waiting_updates_share_one_set_and_a_refusal_affects_no_other)
 	store_test_expect(&store, "n", "3");
 }
 
-TEST(other_authors_and_preconditions_get_rounds_of_their_own)
+TEST(updates_with_different_authors_or_preconditions_are_not_combined)
 {
 	(void)add_increment("n");
 	struct ary_write *ann = add_increment("n");
@@ -182,7 +182,7 @@ TEST(other_authors_and_preconditions_get_rounds_of_their_own)
 	assert_int_equal(store_test_stats(&store).sets, 4);
 }
 
-TEST(the_strongest_durability_of_a_round_counts)
+TEST(combined_updates_get_the_strongest_requested_durability)
 {
 	store.options.durability = ARY_DURABILITY_NEVER;
 	store_test_reopen(&store);
@@ -208,7 +208,7 @@ static void race(struct ary_write *write, const char *key, const char *value)
 		ary_thread_sleep(1);
 }
 
-TEST(a_round_that_loses_begins_again_and_so_does_a_refusal)
+TEST(update_or_refusal_is_retried_after_a_conflicting_write)
 {
 	struct ary_write *write = add_increment("n");
 
@@ -222,7 +222,7 @@ TEST(a_round_that_loses_begins_again_and_so_does_a_refusal)
 	expect_result(write, "8", true);
 }
 
-TEST(conflicts_end_after_their_time_and_store_nothing)
+TEST(conflict_after_the_retry_deadline_returns_busy)
 {
 	struct ary_write *write = add_increment("n");
 
@@ -233,7 +233,7 @@ TEST(conflicts_end_after_their_time_and_store_nothing)
 	store_test_expect(&store, "n", "40");
 }
 
-TEST(a_value_that_expires_during_its_round_is_not_brought_back)
+TEST(ttl_renewal_does_not_revive_a_value_that_expires_meanwhile)
 {
 	const uint64_t now_ms = UINT64_C(2000000000000);
 	struct ary_write *touch = add(ARY_UPDATE_TOUCH, "session", "");
@@ -247,7 +247,7 @@ TEST(a_value_that_expires_during_its_round_is_not_brought_back)
 	store_test_expect(&store, "session", NULL);
 }
 
-TEST(an_unknown_outcome_is_that_of_the_whole_round_and_is_not_tried_again)
+TEST(unknown_outcome_applies_to_all_combined_updates_without_retry)
 {
 	(void)add_increment("n");
 	struct ary_write *applied = add_increment("n");
@@ -277,7 +277,7 @@ TEST(a_full_disk_or_a_failed_read_changes_nothing)
 	store_test_expect(&store, "n", "1");
 }
 
-TEST(a_result_above_the_limit_of_values_fails_alone)
+TEST(oversized_result_fails_only_its_own_update)
 {
 	store.options.value_bytes_max = 1;
 	store_test_reopen(&store);
@@ -291,7 +291,7 @@ TEST(a_result_above_the_limit_of_values_fails_alone)
 	expect_result(small, "2", true);
 }
 
-TEST(a_short_value_in_parts_is_read_whole)
+TEST(merge_patch_works_on_a_value_stored_in_parts)
 {
 	struct ary_bytes rest = ary_bytes_of("{\"a\":1,\"b\":2}");
 	struct ary_write set = {.key = ary_bytes_of("doc")};
@@ -309,7 +309,7 @@ TEST(a_short_value_in_parts_is_read_whole)
 	store_test_expect(&store, "doc", "{\"b\":2}");
 }
 
-TEST(a_round_holds_few_large_results)
+TEST(large_results_limit_how_many_updates_are_combined)
 {
 	enum { BYTES = ARY_UPDATE_BYTES_MAX / 2, PATCHES = 9 };
 	char *text = malloc(BYTES + 1);
@@ -324,7 +324,7 @@ TEST(a_round_holds_few_large_results)
 	assert_int_equal(store_test_stats(&store).sets, 2 + (PATCHES - 1) / 2);
 }
 
-TEST(many_keys_at_once_lose_and_double_nothing)
+TEST(concurrent_increments_of_many_keys_apply_exactly_once)
 {
 	enum { KEYS = 50, EACH_KEY = WRITE_BATCH_MAX / KEYS };
 	char key[16], count[16];
@@ -342,7 +342,7 @@ TEST(many_keys_at_once_lose_and_double_nothing)
 	}
 }
 
-TEST(closing_the_store_answers_every_update_truly)
+TEST(close_stores_exactly_the_acknowledged_updates)
 {
 	char count[16];
 	int stored = 0;

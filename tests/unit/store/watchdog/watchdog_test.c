@@ -125,37 +125,37 @@ static void hang_and_recover(enum fault_kind kind)
 	store_test_expect(&test, "queued", NULL);
 }
 
-TEST(a_write_hangs)
+TEST(hung_write_refuses_queued_writes_until_the_disk_recovers)
 {
 	hang_and_recover(FAULT_FILE_WRITE);
 }
 
-TEST(an_fsync_hangs)
+TEST(hung_fsync_refuses_queued_writes_until_the_disk_recovers)
 {
 	hang_and_recover(FAULT_FILE_SYNC);
 }
 
-TEST(a_deferred_fsync_hangs)
+TEST(hung_interval_fsync_refuses_queued_writes_until_the_disk_recovers)
 {
 	test.options.durability = ARY_DURABILITY_INTERVAL;
 	hang_and_recover(FAULT_FILE_SYNC);
 }
 
-TEST(a_rotation_hangs)
+TEST(hung_rotation_refuses_queued_writes_until_the_disk_recovers)
 {
 	test.options.rotate_bytes = 1;
 	test.options.history_ms = 0;
 	hang_and_recover(FAULT_FILE_CREATE);
 }
 
-TEST(a_cache_refuses_the_writes_that_it_has_not_admitted)
+TEST(hung_cache_refuses_writes_waiting_for_admission)
 {
 	test.options.cache_bytes = 64 << 20;
 	test.options.queue_bytes_max = 1;
 	hang_and_recover(FAULT_FILE_SYNC);
 }
 
-TEST(updates_behind_a_hung_round_are_refused)
+TEST(updates_queued_behind_a_hung_update_are_refused)
 {
 	struct pending taken, queued;
 
@@ -171,7 +171,7 @@ TEST(updates_behind_a_hung_round_are_refused)
 	expect(&queued, ARY_OK);
 }
 
-TEST(slow_calls_pauses_and_idle_time_are_no_hang)
+TEST(slow_calls_pauses_and_idle_time_do_not_count_as_a_hang)
 {
 	struct pending taken;
 
@@ -190,7 +190,7 @@ TEST(slow_calls_pauses_and_idle_time_are_no_hang)
 	assert_false(ary_store_is_hung(test.store));
 }
 
-TEST(the_thread_takes_the_samples)
+TEST(watchdog_thread_detects_a_hang_by_itself)
 {
 	struct pending taken;
 
@@ -213,7 +213,7 @@ static void create_archive(void *context)
 	ARY_CHECK(ary_archive_dir(context, true, &dir, NULL) == ARY_OK);
 }
 
-TEST(statistics_do_not_wait_for_the_folder_of_the_archive)
+TEST(stats_do_not_block_on_a_hung_archive_directory)
 {
 	struct ary_thread thread;
 
