@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: help, manual page and docs say the same, because all three come from one table.
+# Promise: each command has a short help, and the manual page has all commands.
 # Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
@@ -65,17 +65,4 @@ if has_command groff; then
 		check "the rendered manual has $word" grep -q -e "$word" "$work/plain"
 	done
 fi
-
-# OPTIONS.md has exactly the options of serve, each with its default and range.
-expect 0 help --markdown
-awk -F '|' '$5 ~ / serve[, ]/ {
-	range = ""
-	if (match($4, /from [0-9][0-9A-Za-z]* to [0-9A-Za-z]*/))
-		range = substr($4, RSTART + 5, RLENGTH - 5)
-	print "|" $2 "|" $3 "| " range " "
-}' "$work/out" | sort >"$work/options"
-grep '^| `--' "$top/docs/reference/OPTIONS.md" | cut -d '|' -f 1-4 | sort >"$work/documented"
-check "serve has options" [ "$(wc -l <"$work/options")" -ge 50 ]
-check "docs/reference/OPTIONS.md (>) has other options, defaults or ranges than serve (<)" \
-	diff "$work/options" "$work/documented"
 finish

@@ -1,29 +1,34 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: the tables of MONITORING.md have exactly the metrics and log events of the sources,
-# and the alerts of examples/monitoring/monitoring-rules.yaml.
+# Promise: the generated tables of OPTIONS.md and METRICS.md are up to date, and the manual lists
+# exactly the metrics, log events and alerts that exist.
 # Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 
-# Prints the names in the first column of the table under heading $1, without their labels.
+if has_command python3; then
+	check "a page is stale; run build-aux/update-reference $aryavarth" \
+		python3 "$top/build-aux/update-reference" --check "$aryavarth"
+fi
+
+# documented PAGE HEADING: prints the names in that table's first column, without their labels.
 documented() {
-	sed -n "/^## $1\$/,/^## /p" "$top/docs/operate/MONITORING.md" |
+	sed -n "/^## $2\$/,/^## /p" "$top/docs/$1" |
 		grep '^| `' | cut -d '|' -f 2 |
 		tr -d ' `' | sed 's/{[^}]*}//g' | tr ',' '\n' | sort
 }
 
-# compare HEADING LEAST: that table has each name in $work/names once, and no other. There are at
-# least LEAST names, or else this test fails to find them in the sources.
+# compare PAGE HEADING LEAST: that table has each name in $work/names once, and no other. There
+# are at least LEAST names, or else this test fails to find them in the sources.
 compare() {
 	sort -u "$work/names" >"$work/existing"
-	documented "$1" >"$work/documented"
-	check "$1: too few were found" [ "$(wc -l <"$work/existing")" -ge "$2" ]
+	documented "$1" "$2" >"$work/documented"
+	check "$2: too few were found" [ "$(wc -l <"$work/existing")" -ge "$3" ]
 	for name in $(comm -23 "$work/existing" "$work/documented"); do
-		fail "$1: docs/operate/MONITORING.md lacks $name"
+		fail "$2: docs/$1 lacks $name"
 	done
 	for name in $(comm -13 "$work/existing" "$work/documented"); do
-		fail "$1: docs/operate/MONITORING.md has $name twice, or it does not exist"
+		fail "$2: docs/$1 has $name twice, or it does not exist"
 	done
 }
 
@@ -40,11 +45,12 @@ literals() {
 sources_in src >"$work/sources"
 sources_in src/app/serve >"$work/serve_sources"
 
+# Finds a metric that the generator has overlooked, as in another file.
 grep -oE '"(aryavarth|process)_[a-z0-9_]+"' "$work/sources" | literals >"$work/names"
-compare Metrics 30
+compare reference/METRICS.md Metrics 30
 
 sed -n 's/^ *- alert: //p' "$top/examples/monitoring/monitoring-rules.yaml" >"$work/names"
-compare Alerts 10
+compare operate/MONITORING.md Alerts 10
 
 # The event is the second argument of ary_diag and ary_diag_failure. Three callers pass on a name
 # that they were given: fail() of serve, the file watcher, and warn() of the copies of JWK sets. The
@@ -60,5 +66,5 @@ check "a new caller logs an event that is no literal; teach this test to find it
 		cut -d , -f 2 | literals
 	grep -oE '"level=[a-z]+ event=[a-z_]+' "$work/sources" | sed 's/.*=//'
 } >"$work/names"
-compare 'Log events' 90
+compare reference/METRICS.md 'Log events' 90
 finish

@@ -82,7 +82,8 @@ static const struct {
 	 offsetof(struct ary_stats, memory_limit_bytes)},
 	{"aryavarth_memory_keys_bytes", "gauge", "Memory that the keys take.",
 	 offsetof(struct ary_stats, memory_keys_bytes)},
-	{"aryavarth_memory_keys_bytes_max", "gauge", "Memory that the keys may take. 0: no limit.",
+	{"aryavarth_memory_keys_bytes_max", "gauge",
+	 "Memory of keys beyond which new ones are refused, or a cache evicts. 0: no limit.",
 	 offsetof(struct ary_stats, memory_keys_bytes_max)},
 	{"aryavarth_history_bytes", "gauge", "Size of the history: earlier values and tombstones.",
 	 offsetof(struct ary_stats, history_bytes)},
@@ -90,11 +91,12 @@ static const struct {
 	 "Times that history was dropped before --history was over.",
 	 offsetof(struct ary_stats, history_early_drops)},
 	{"aryavarth_cold_reads_total", "counter",
-	 "Reads that missed the page cache and waited for the disk.",
+	 "Reads that missed the page cache. A page of a list counts once.",
 	 offsetof(struct ary_stats, cold_reads)},
 	{"aryavarth_cache_bytes", "gauge", "Size beyond which values are evicted. 0: never.",
 	 offsetof(struct ary_stats, cache_bytes)},
-	{"aryavarth_cache_evictions_total", "counter", "Values that were evicted.",
+	{"aryavarth_cache_evictions_total", "counter",
+	 "Evicted values. They also count as writes with op=remove.",
 	 offsetof(struct ary_stats, evicted)},
 	{"aryavarth_cache_waits_total", "counter", "Writes that waited for room in the cache.",
 	 offsetof(struct ary_stats, cache_waits)},
@@ -121,11 +123,13 @@ static void add_store(struct report *report, struct ary_store *store)
 	add(report, "aryavarth_history_since_timestamp_seconds", "gauge",
 	    "Time since which the history is complete. 0: since the store was created.",
 	    stats.history_since_ms / 1000);
-	begin(report, "aryavarth_writes_total", "counter", "Writes that changed a key.");
+	begin(report, "aryavarth_writes_total", "counter",
+	      "Writes that changed a key, by op: set, remove or expire.");
 	PUT(report, "aryavarth_writes_total{op=\"set\"} %" PRIu64 "\n", stats.sets);
 	PUT(report, "aryavarth_writes_total{op=\"remove\"} %" PRIu64 "\n", stats.removes);
 	PUT(report, "aryavarth_writes_total{op=\"expire\"} %" PRIu64 "\n", stats.expired);
-	begin(report, "aryavarth_compactions_total", "counter", "Compactions that have ended.");
+	begin(report, "aryavarth_compactions_total", "counter",
+	      "Finished compactions, by result: ok, failed or cancelled.");
 	PUT(report, "aryavarth_compactions_total{result=\"ok\"} %" PRIu64 "\n",
 	    stats.compactions_done);
 	PUT(report, "aryavarth_compactions_total{result=\"failed\"} %" PRIu64 "\n",
@@ -178,7 +182,7 @@ static void add_cluster(struct report *report, struct ary_cluster *cluster)
 		connected += peer != state.self && member->is_connected;
 		failing += !member->is_connected || member->has_lost_data || member->is_lagging;
 	}
-	add(report, "aryavarth_cluster_has_leader", "gauge", "1: the cluster has a leader.",
+	add(report, "aryavarth_cluster_has_leader", "gauge", "1: this node knows a leader.",
 	    state.leader != SIZE_MAX);
 	add(report, "aryavarth_cluster_is_leader", "gauge", "1: this node is the leader.",
 	    state.leader == state.self);
@@ -230,7 +234,9 @@ static void add_request_stats(struct report *report, struct ary_api *api)
 	ary_request_stats_each(first, add_requests, report);
 	ary_request_stats_durations(first, &durations);
 	add_histogram(report, "aryavarth_http_request_duration_seconds",
-		      "Time from the end of a request to the start of its response.", &durations);
+		      "Time from the end of a request to the start of its response. "
+		      "Omits long polls.",
+		      &durations);
 	add(report, "aryavarth_reads_shed_total", "counter", "Reads that got 503 in an overload.",
 	    ary_shed_count(api->shed));
 	add(report, "aryavarth_connections", "gauge", "Open connections, without watchers.",
@@ -254,7 +260,7 @@ static void add_rate(struct report *report, struct ary_rate *rate)
 	};
 
 	begin(report, "aryavarth_rate_refusals_total", "counter",
-	      "Requests that exceeded a limit of their caller.");
+	      "Requests beyond their caller's limit: writes, streams, requests or bytes.");
 	for (size_t i = 0; i < ARY_RATE_LIMITS; i++)
 		PUT(report, "aryavarth_rate_refusals_total{limit=\"%s\"} %" PRIu64 "\n", limits[i],
 		    atomic_load(&rate->refusals[i]));
@@ -280,10 +286,11 @@ static void add_proxy(struct report *report, const struct ary_failover_stats *st
 	add(report, "aryavarth_proxy_failovers_total", "counter",
 	    "Times that a request went on to another address of its shard.",
 	    atomic_load(&stats->failovers));
-	add(report, "aryavarth_proxy_requests_in_flight", "gauge", "Open requests to other shards.",
-	    atomic_load(&stats->in_flight));
+	add(report, "aryavarth_proxy_requests_in_flight", "gauge",
+	    "Open requests to other shards, including watches.", atomic_load(&stats->in_flight));
 	add_histogram(report, "aryavarth_proxy_request_duration_seconds",
-		      "Time from the end of a request to another shard to the start of its reply.",
+		      "Time from the end of a request to another shard to the start of its reply, "
+		      "over all addresses tried. Omits long polls and change feeds.",
 		      &stats->durations);
 }
 
@@ -304,7 +311,8 @@ static void add_key_sets(struct report *report, const struct ary_issuer_status *
 		PUT(report, "} %zu\n", issuers[i].keys);
 	}
 	begin(report, "aryavarth_jwks_age_seconds", "gauge",
-	      "Time since the JWK set of an issuer was last fetched or read.");
+	      "Time since the JWK set of an issuer was last fetched, or read from a valid file. "
+	      "Without a set: since the first try.");
 	for (size_t i = 0; i < count; i++) {
 		put_issuer(report, "aryavarth_jwks_age_seconds", issuers[i].name);
 		PUT(report, "} %" PRIu64 "\n", issuers[i].age_ms / 1000);
