@@ -60,13 +60,15 @@ function folder_of(name) {
 	return name
 }
 
-function look_at_folder() {
+function look_at_folder(   module) {
 	if (!(layer in height))
 		finding(1, "no such layer: " layer)
 	else if (layer in ranked && !(folder_of(path) in rank))
 		finding(1, "no such folder in LAYERS: " folder_of(path))
-	if (++files_in[folder_of(path)] == 31)
-		finding(1, "more than 30 files in src/" folder_of(path))
+	module = path
+	sub(/\.[ch]$/, "", module)
+	if (!is_counted[module]++ && ++modules_in[folder_of(path)] == 31)
+		finding(1, "more than 30 modules in src/" folder_of(path))
 }
 
 function file_begin(   part, parts) {

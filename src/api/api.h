@@ -37,7 +37,7 @@ struct ary_api_options {
 	const char *version;
 	uint64_t default_ttl_ms; /* of a new value whose request names no TTL; 0: none */
 	uint64_t cache_bytes;	 /* the store is a cache of this size; 0: it evicts nothing */
-	bool awaits_data;	 /* see api/proxy/await_data.h */
+	bool awaits_data;	 /* see api/message/await_data.h */
 	bool is_encrypted;	 /* clients use https:// */
 };
 

@@ -9,7 +9,7 @@
 #include "base/check.h"
 #include "base/diag.h"
 #include "cluster/cluster_private.h"
-#include "cluster/members/membership_timeout.h"
+#include "cluster/membership_timeout.h"
 
 enum {
 	/* A request to add a node fails if that node sends no HELLO within this time. A request

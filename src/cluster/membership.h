@@ -21,7 +21,7 @@
 #include <stddef.h>
 #include <sys/queue.h>
 
-#include "cluster/members/promotion.h"
+#include "cluster/promotion.h"
 #include "env/thread.h"
 #include "store/store.h"
 

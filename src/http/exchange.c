@@ -92,7 +92,7 @@ static void destroy(struct exchange *exchange)
 }
 
 /* Call when the connection has ended. Frees EXCHANGE (NULL is fine), unless its reply is still
- * pending. Such an exchange is an orphan (http/accept/slots.h). */
+ * pending. Such an exchange is an orphan (http/slots.h). */
 static void disconnect(struct exchange *exchange)
 {
 	if (exchange == NULL)

@@ -27,11 +27,11 @@
 #include "api/admin/request_stats.h"
 #include "api/api.h"
 #include "api/rate/shed.h"
-#include "http/accept/slots.h"
 #include "http/body.h"
 #include "http/deadline.h"
 #include "http/reply.h"
 #include "http/request.h"
+#include "http/slots.h"
 #include "http/suspend.h"
 #include "http/watch/watchers.h"
 

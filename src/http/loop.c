@@ -16,7 +16,7 @@
 #include "base/memory/pressure.h"
 #include "base/number.h"
 #include "env/env.h"
-#include "http/accept/acceptor.h"
+#include "http/acceptor.h"
 #include "http/exchange.h"
 #include "http/header_space.h"
 #include "net/socket.h"

@@ -9,7 +9,7 @@
 #ifndef ARY_HTTP_LOOP_H
 #define ARY_HTTP_LOOP_H
 
-#include "http/accept/acceptor.h"
+#include "http/acceptor.h"
 #include "http/exchange.h"
 #include "http/server.h"
 

@@ -7,7 +7,7 @@
 #include "api/message/context.h"
 #include "base/alloc.h"
 #include "base/check.h"
-#include "http/accept/acceptor.h"
+#include "http/acceptor.h"
 #include "http/loop.h"
 
 enum {

@@ -9,7 +9,7 @@
 #include "base/check.h"
 #include "base/number.h"
 #include "env/env.h"
-#include "http/accept/acceptor.h"
+#include "http/acceptor.h"
 #include "http/loop.h"
 #include "http/upstream/client.h"
 #include "http/watch/watchers.h"

@@ -10,7 +10,7 @@
  * Load shedding: a connection beyond `connections_max` is called surplus. Its requests get 503,
  * except health probes, and it is closed after the reply. Probes are answered so that an overloaded
  * server is not taken for a dead one. Beyond `surplus_max`, new connections wait in the backlog
- * until one ends. Both limits are lower while memory is short (http/accept/slots.h).
+ * until one ends. Both limits are lower while memory is short (http/slots.h).
  *
  * With TLS, N threads in front of the loops terminate TLS (net/tls/terminator.h). The loops get
  * plain sockets from these threads.

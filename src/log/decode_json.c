@@ -9,7 +9,7 @@
 #include "base/alloc.h"
 #include "base/base64.h"
 #include "log/filename.h"
-#include "log/jansson/json_guard.h"
+#include "log/json_guard.h"
 #include "log/meta.h"
 #include "log/record.h"
 #include "log/record_private.h"

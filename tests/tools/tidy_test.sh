@@ -129,7 +129,8 @@ sin 'no such folder in LAYERS: store/attic' src/store/attic/a.c "$spdx"
 for i in {10..39}; do
 	echo "$spdx" >"src/index/$i.c"
 done
-sin 'more than 30 files in src/index' src/index/40.c "$spdx"
+printf '%s\n' "$spdx" '#ifndef ARY_INDEX_10_H' '#define ARY_INDEX_10_H' '#endif' >src/index/10.h
+sin 'more than 30 modules in src/index' src/index/40.c "$spdx"
 sin 'there is no ary_attic_size' src/base/room.c '/* As ary_attic_size. */'
 for name in strcpy strcat sprintf gets strtok atoi system json_load_file; do
 	sin "banned: $name()" src/env/door.c 'void f(void)' '{' "	$name(x);" '}'

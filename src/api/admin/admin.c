@@ -7,13 +7,13 @@
 #include "api/admin/report.h"
 #include "api/admin/traffic.h"
 #include "api/auth/describe.h"
+#include "api/message/await_data.h"
 #include "api/message/context.h"
 #include "api/message/host.h"
 #include "api/message/negotiate.h"
 #include "api/message/problem.h"
 #include "api/message/response.h"
 #include "api/message/uri.h"
-#include "api/proxy/await_data.h"
 #include "store/placement/placement.h"
 
 /* ---- Compaction and statistics ---- */

@@ -8,7 +8,7 @@
 
 #include "base/bytes.h"
 #include "log/decode_json.h"
-#include "log/jansson/json_guard.h"
+#include "log/json_guard.h"
 
 /* Parses TEXT, which must not be empty. Returns owned. NULL: *ERROR says why, unless *HAS_MEMORY
  * is false. A repeated member could be read in two ways, and is refused. Numbers of any size are

@@ -5,7 +5,7 @@
 
 #include <jose/jose.h>
 
-#include "log/jansson/json_guard.h"
+#include "log/json_guard.h"
 
 /* libjose would print to standard error, once for each bad token. */
 static void ignore_error(void *context, const char *file, int line, uint64_t code,

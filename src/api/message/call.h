@@ -24,6 +24,7 @@
 #include "base/hash.h"
 #include "base/memory/charge.h"
 #include "cluster/read_index.h"
+#include "store/core/read.h"
 #include "store/core/read_pool.h"
 #include "store/store.h"
 

@@ -37,7 +37,7 @@ struct ary_api {
 	struct ary_cluster *cluster;	       /* NULL: the store is not replicated */
 	atomic_bool draining;
 	atomic_bool cancels_reads;
-	atomic_bool has_data; /* see api/proxy/await_data.h */
+	atomic_bool has_data; /* see api/message/await_data.h */
 	_Atomic uint64_t replay_done_bytes;
 	_Atomic uint64_t replay_total_bytes;
 	atomic_bool is_locked_out; /* another process has locked the data directory */

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 #include "api/proxy/stale_map.h"
 
+#include "api/message/await_data.h"
 #include "api/message/context.h"
 #include "api/message/route.h"
 #include "api/message/uri.h"
-#include "api/proxy/await_data.h"
 #include "api/proxy/proxy_headers.h"
 #include "store/placement/placement.h"
 

@@ -8,7 +8,7 @@
 #include "base/diag.h"
 #include "change/restoring.h"
 #include "env/latch.h"
-#include "store/feed/blank.h"
+#include "store/core/blank.h"
 #include "store/placement/placement.h"
 
 /* How long a full compaction waits until it can purge a deleted value. A Raft election or a running

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "api/proxy/await_data.h"
+#include "api/message/await_data.h"
 #include "app/client/shard.h"
 #include "app/command.h"
 #include "app/commands/placement_json.h"

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "app/import/detect.h"
 
+#include "app/formats/change_lines.h"
 #include "app/formats/cloudflare.h"
 #include "app/formats/consul.h"
 #include "app/formats/csv.h"
@@ -9,7 +10,6 @@
 #include "app/formats/folder.h"
 #include "app/formats/json.h"
 #include "app/formats/json_detect.h"
-#include "app/import/change_lines.h"
 #include "app/import/import_text.h"
 #include "app/options/console.h"
 #include "base/charclass.h"

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "app/import/change_lines.h"
+#include "app/formats/change_lines.h"
 #include "app/import/import.h"
 #include "app/options/console.h"
 #include "app/shards/fan_out.h"

@@ -4,9 +4,9 @@
 #include <inttypes.h>
 
 #include "base/memory/memory.h"
-#include "env/resources/cgroup.h"
+#include "env/cgroup.h"
 #include "env/pages.h"
-#include "env/resources/resident.h"
+#include "env/resident.h"
 #include "env/thread.h"
 
 /* A smaller limit has no room for huge pages that are mostly unused. */

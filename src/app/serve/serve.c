@@ -12,7 +12,7 @@
 #include <string.h>
 
 #include "api/api.h"
-#include "api/proxy/await_data.h"
+#include "api/message/await_data.h"
 #include "app/client/local.h"
 #include "app/command.h"
 #include "app/options/console.h"

@@ -7,9 +7,9 @@
 #include "base/diag.h"
 #include "log/filename.h"
 #include "store/archive/archive.h"
+#include "store/core/blank.h"
 #include "store/core/state.h"
 #include "store/datadir/small_file.h"
-#include "store/feed/blank.h"
 
 static enum ary_status read_marker(struct ary_store *store, bool *is_marked_out,
 				   struct ary_error *err)

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* The read path: looks the key up in the index, reads the record from its segment, and verifies its
  * checksum. */
+#include "store/core/read.h"
+
 #include <inttypes.h>
 
 #include "base/alloc.h"
@@ -9,11 +11,9 @@
 #include "log/record.h"
 #include "store/core/apply.h"
 #include "store/core/listed.h"
-#include "store/core/read_pool.h"
 #include "store/core/replicator.h"
 #include "store/core/state.h"
 #include "store/core/upload.h"
-#include "store/store.h"
 
 enum {
 	SHORT_RECORD_BYTES = 16 * 1024,

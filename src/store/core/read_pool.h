@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* How event loops read. A warm read is served from the page cache, and reuses what earlier reads
- * have left. For a cold read, the loop gets WOULD_BLOCK, and submits a job to a pool of reader
- * threads. So no event loop waits for the disk.
+/* The reader threads: a thread pool for cold reads, so that no event loop waits for the disk. An
+ * event loop reads only from the page cache (read.h), and submits a job if it gets WOULD_BLOCK.
  *
  * While memory is short, there are fewer slots. A long record then counts as cold, so that it is
  * charged before it is read (listed.h).
@@ -18,40 +17,8 @@
 #include <sys/queue.h>
 
 #include "env/thread.h"
-#include "store/store.h"
 
-/* ---- Warm reads ---- */
-
-/* The most memory that a struct ary_read_buffers keeps. */
-enum { ARY_READ_BUFFERS_BYTES_MAX = 4096 };
-
-/* The owned buffers of a released value, for the next read. All zero: there are none. */
-struct ary_read_buffers {
-	struct ary_buf line;
-	struct ary_buf scratch;
-};
-
-struct ary_read_reuse {
-	/* Says whether the caller has cached the value with SEQ. If so, nothing is read, and the
-	 * result has only the seq. Not called for a value with a TTL. May be NULL. */
-	bool (*holds)(void *context, uint64_t seq);
-	void *context;
-	struct ary_read_buffers *buffers; /* the value takes them; may be NULL */
-};
-
-/* As ary_store_get, but for event loops: fails with WOULD_BLOCK if the record is not in the page
- * cache. With what REUSE offers, a small value needs no allocation. */
-ARY_MUST_CHECK enum ary_status ary_read_reuse_get(struct ary_store *store, struct ary_bytes key,
-						  const struct ary_read_reuse *reuse,
-						  struct ary_value *out, struct ary_error *err);
-
-/* Moves the buffers of VALUE to BUFFERS, if they are small and BUFFERS has none. VALUE may only be
- * released afterwards. */
-void ary_read_buffers_keep(struct ary_read_buffers *buffers, struct ary_value *value);
-
-void ary_read_buffers_release(struct ary_read_buffers *buffers);
-
-/* ---- Cold reads ---- */
+struct ary_store;
 
 /* The kinds of read jobs; each has its own queue. Jobs for listings and feeds may use only a few of
  * the pool's slots, so they cannot starve reads of one record. Within that limit they have

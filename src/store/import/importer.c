@@ -11,10 +11,10 @@
 #include "base/number.h"
 #include "change/restoring.h"
 #include "store/commit/precondition.h"
+#include "store/core/blank.h"
 #include "store/core/scan_prefixes.h"
 #include "store/core/state.h"
 #include "store/core/visibility.h"
-#include "store/feed/blank.h"
 #include "store/feed/store_id.h"
 #include "store/import/importer_private.h"
 

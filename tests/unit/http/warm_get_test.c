@@ -11,6 +11,7 @@
 #include "base/alloc.h"
 #include "lib/http/service.h"
 #include "lib/test.h"
+#include "store/core/read.h"
 
 enum { TURN_MS = 2, MESSAGE_BYTES = 16384 };
 

@@ -1,0 +1,169 @@
+/* SPDX-License-Identifier: MIT */
+/* Promise: claims never take the process above its ceiling. A claim that waits goes first, and only
+ * the large blocks of guarded threads can fail. */
+/* Tier: asan */
+#include "base/memory/pressure.h"
+
+#include <malloc.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/memory/charge.h"
+#include "base/memory/memory.h"
+#include "env/resident.h"
+#include "env/thread.h"
+#include "lib/test.h"
+
+#define MIB (UINT64_C(1) << 20)
+
+static uint64_t room_bytes, freed_bytes, slept_ms;
+static void (*on_sleep)(void);
+
+static uint64_t resident_bytes(void)
+{
+	return ary_memory_resident_max() - room_bytes;
+}
+
+static void trim(void)
+{
+	room_bytes += freed_bytes;
+	freed_bytes = 0;
+}
+
+static void sleep_ms(uint64_t ms)
+{
+	slept_ms += ms;
+	if (on_sleep != NULL)
+		on_sleep();
+}
+
+static int setup(void **state)
+{
+	static const struct ary_pressure_system system = {resident_bytes, malloc_usable_size, trim,
+							  sleep_ms};
+
+	(void)state;
+	room_bytes = freed_bytes = slept_ms = 0;
+	on_sleep = NULL;
+	ary_memory_set_limit(64 * MIB, 0);
+	ary_pressure_set_system(&system);
+	return 0;
+}
+
+EACH(setup, NULL);
+
+static bool is_granted(uint64_t bytes, enum ary_claim_timeout timeout)
+{
+	if (!ary_pressure_claim(bytes, timeout))
+		return false;
+	ary_pressure_end_claim(bytes);
+	return true;
+}
+
+TEST(claims_are_granted_exactly_up_to_free_plus_reclaimable_memory)
+{
+	room_bytes = 4 * MIB;
+	freed_bytes = MIB;
+	assert_true(ary_pressure_claim(3 * MIB, ARY_CLAIM_AT_ONCE));
+	assert_int_equal(freed_bytes, MIB);
+	assert_true(is_granted(2 * MIB, ARY_CLAIM_AT_ONCE));
+	assert_false(is_granted(2 * MIB + 1, ARY_CLAIM_AT_ONCE));
+	ary_pressure_end_claim(3 * MIB);
+	assert_true(is_granted(5 * MIB, ARY_CLAIM_AT_ONCE));
+	assert_int_equal(slept_ms, 0);
+}
+
+static void free_a_mib_and_compete(void)
+{
+	room_bytes += MIB;
+	assert_false(is_granted(1, ARY_CLAIM_AT_ONCE));
+}
+
+TEST(a_waiting_claim_goes_first_or_times_out)
+{
+	assert_false(is_granted(3 * MIB, ARY_CLAIM_READ_MS));
+	assert_int_equal(slept_ms, ARY_CLAIM_READ_MS);
+	on_sleep = free_a_mib_and_compete;
+	assert_true(is_granted(3 * MIB, ARY_CLAIM_JOB_MS));
+	assert_true(is_granted(3 * MIB, ARY_CLAIM_AT_ONCE));
+}
+
+TEST(claims_always_succeed_if_request_bodies_are_uncapped)
+{
+	ary_memory_set_limit(64 * MIB, 1U << ARY_MEMORY_BODIES);
+	assert_true(is_granted(MIB, ARY_CLAIM_AT_ONCE));
+	ary_memory_set_limit(1024 * MIB, 0);
+	assert_true(is_granted(MIB, ARY_CLAIM_AT_ONCE));
+}
+
+TEST(above_the_ceiling_only_small_requests_are_admitted)
+{
+	struct ary_budget budget;
+	struct ary_charge charge = {.budget = &budget};
+
+	ary_budget_init(&budget, 256 * MIB);
+	room_bytes = -MIB;
+	assert_int_equal(ary_charge_raise(&charge, MIB, NULL), ARY_BUSY);
+	assert_false(ary_charge_take(&budget, ARY_CHARGE_SMALL_BYTES + 1));
+	assert_true(ary_charge_take(&budget, ARY_CHARGE_SMALL_BYTES));
+	assert_int_equal(ary_charge_raise(&charge, ARY_CHARGE_SMALL_BYTES, NULL), ARY_OK);
+	room_bytes = 0;
+	assert_int_equal(ary_charge_raise(&charge, MIB, NULL), ARY_OK);
+}
+
+struct resize {
+	uint8_t *block;
+	size_t size;
+};
+
+static void resize_guarded(void *context)
+{
+	struct resize *resize = context;
+
+	ary_pressure_guard_thread(ARY_CLAIM_AT_ONCE);
+	resize->block = resize->block != NULL ? ary_try_realloc(resize->block, resize->size)
+					      : ary_try_alloc_zeroed(resize->size);
+}
+
+static uint8_t *in_guarded_thread(uint8_t *block, size_t size)
+{
+	struct resize resize = {block, size};
+	struct ary_thread thread;
+
+	assert_int_equal(ary_thread_start(&thread, "test", resize_guarded, &resize, NULL), ARY_OK);
+	ary_thread_join(&thread);
+	return resize.block;
+}
+
+TEST(large_allocation_without_room_fails_only_in_a_guarded_thread)
+{
+	uint8_t *block = in_guarded_thread(NULL, ARY_PRESSURE_BLOCK_BYTES);
+
+	assert_non_null(block);
+	memset(block, 1, ARY_PRESSURE_BLOCK_BYTES);
+	assert_null(in_guarded_thread(NULL, ARY_PRESSURE_BLOCK_BYTES + 1));
+	assert_null(in_guarded_thread(block, ARY_PRESSURE_BLOCK_BYTES + MIB));
+	room_bytes = MIB;
+	block = in_guarded_thread(block, ARY_PRESSURE_BLOCK_BYTES + MIB);
+	assert_non_null(block);
+	block = ary_try_realloc(block, 16 * MIB);
+	assert_non_null(block);
+	assert_null(memchr(block, 0, ARY_PRESSURE_BLOCK_BYTES));
+	free(block);
+}
+
+TEST(a_claimed_block_counts_before_its_owner_fills_it)
+{
+	const struct ary_pressure_system *system = ary_resident_open();
+
+	if (system == NULL)
+		skip();
+	ary_pressure_set_system(system);
+	ary_memory_set_limit(256 * MIB, 0);
+	uint8_t *block = in_guarded_thread(ary_alloc(1), 160 * MIB);
+	assert_non_null(block);
+	assert_false(is_granted(160 * MIB, ARY_CLAIM_AT_ONCE));
+	free(block);
+	assert_true(is_granted(160 * MIB, ARY_CLAIM_AT_ONCE));
+}
