@@ -296,8 +296,8 @@ static enum ary_step check_placed(struct ary_api *api, struct ary_call *call)
 /* The checks after the rate limits. */
 static enum ary_step check_admitted(struct ary_api *api, struct ary_call *call)
 {
-	call->awaits_read_index = api->cluster != NULL && ary_stale_map_is_suspected(api, call);
-	return call->awaits_read_index ? ARY_STEP_PARK : check_placed(api, call);
+	call->read_index.is_pending = api->cluster != NULL && ary_stale_map_is_suspected(api, call);
+	return call->read_index.is_pending ? ARY_STEP_PARK : check_placed(api, call);
 }
 
 /* The checks after authentication. STEP is the result of the checks so far. */
@@ -355,12 +355,12 @@ enum ary_step ary_admission_resume(struct ary_api *api, struct ary_call *call)
 	}
 	enum ary_step step = ary_access_recheck(api, call);
 
-	call->awaits_read_index = false;
+	call->read_index.is_pending = false;
 	if (step != ARY_STEP_GO_ON)
 		return step;
-	if (call->read.status != ARY_OK)
+	if (call->read_index.request.status != ARY_OK)
 		return ary_problem_respond(
-			call, ary_problem_of(call->read.status),
+			call, ary_problem_of(call->read_index.request.status),
 			"this node cannot confirm that it has the latest placement map");
 	return check_placed(api, call);
 }

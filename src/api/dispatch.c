@@ -93,18 +93,18 @@ void ary_api_release_call(struct ary_call *call)
 	ary_buf_release(&call->body);
 	ary_buf_release(&call->path);
 	ary_buf_release(&call->key_storage);
-	ary_buf_release(&call->meta);
-	ary_buf_release(&call->marked_meta);
-	ary_buf_release(&call->copies);
+	ary_buf_release(&call->put.meta);
+	ary_buf_release(&call->put.marked_meta);
+	ary_buf_release(&call->put.copies);
 	if (call->work != NULL)
 		call->free_work(call->work);
 	if (call->usage.subject != NULL)
 		ary_rate_release(&call->usage);
 	ary_call_keep_spares(call);
 	ary_response_release(&call->response);
-	ary_form_destroy(call->form);
+	ary_form_destroy(call->put.form);
 	free(call->match_seqs);
-	free(call->fence);
+	free(call->retry.fence);
 	ary_grant_unref(call->grant);
 	ary_grant_unref(call->proxied_grant);
 	if (call->awaited_keys != NULL)
@@ -316,7 +316,7 @@ void ary_api_launch(struct ary_api *api, struct ary_call *call)
 		ary_jwks_source_await(call->awaited_keys, call);
 	else if (call->usage.is_paused)
 		ary_throttle_launch(call);
-	else if (call->awaits_read_index)
+	else if (call->read_index.is_pending)
 		ary_consistency_launch(api, call);
 	else if (ary_cold_read_is_deferred(call))
 		ary_cold_read_launch(api, call);
@@ -336,13 +336,13 @@ bool ary_api_may_abort(const struct ary_call *call)
 
 enum ary_step ary_api_finish(struct ary_api *api, struct ary_call *call)
 {
-	if (call->awaits_read_index) {
+	if (call->read_index.is_pending) {
 		enum ary_step step = ary_consistency_finish(api, call);
 
 		/* A follower may have learned only now that a restore has begun. */
-		if (step == ARY_STEP_GO_ON && !call->is_second_read_index)
+		if (step == ARY_STEP_GO_ON && !call->read_index.is_second)
 			step = ary_await_data_check(api, call);
-		if (step == ARY_STEP_GO_ON && !call->is_second_read_index)
+		if (step == ARY_STEP_GO_ON && !call->read_index.is_second)
 			step = run_action(api, call);
 		if (step != ARY_STEP_GO_ON)
 			return complete_if_final(api, call, step);

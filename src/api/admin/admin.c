@@ -314,7 +314,7 @@ void ary_admin_readyz_finish(struct ary_api *api, struct ary_call *call)
 	struct report report = check_readiness(api, call);
 
 	add_check(&report, "read",
-		  call->read.status == ARY_OK
+		  call->read_index.request.status == ARY_OK
 			  ? NULL
 			  : "this node cannot confirm that it has the latest writes");
 	(void)respond(call, &report);

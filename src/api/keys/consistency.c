@@ -78,12 +78,12 @@ enum ary_step ary_consistency_check(struct ary_api *api, struct ary_call *call)
 	/* Bypass the reply cache: a cached reply would have an outdated Aryavarth-Seq. */
 	call->find_cached = NULL;
 	call->changes.cluster = is_stale ? NULL : api->cluster;
-	call->awaits_read_index = reads_first ? !is_stale || is_ahead(api, call)
-					      : ary_pin_is_needed(api, call);
+	call->read_index.is_pending = reads_first ? !is_stale || is_ahead(api, call)
+						  : ary_pin_is_needed(api, call);
 	/* `is_brief` tells the http layer to expect a short wait, as for a commit. A ReadIndex
 	 * round is usually faster than a commit. */
-	call->is_brief = call->awaits_read_index;
-	return call->awaits_read_index ? ARY_STEP_PARK : ARY_STEP_GO_ON;
+	call->is_brief = call->read_index.is_pending;
+	return call->read_index.is_pending ? ARY_STEP_PARK : ARY_STEP_GO_ON;
 }
 
 static void wake_call(struct ary_read *read)
@@ -95,10 +95,10 @@ static void wake_call(struct ary_read *read)
 
 void ary_consistency_launch(struct ary_api *api, struct ary_call *call)
 {
-	call->read.done = wake_call;
-	call->read.context = call;
-	call->read.next = batch.reads;
-	batch.reads = &call->read;
+	call->read_index.request.done = wake_call;
+	call->read_index.request.context = call;
+	call->read_index.request.next = batch.reads;
+	batch.reads = &call->read_index.request;
 	if (!batch.is_open)
 		ary_consistency_end_batch(api);
 }
@@ -120,9 +120,9 @@ void ary_consistency_end_batch(struct ary_api *api)
 
 bool ary_consistency_wait_again(struct ary_api *api, struct ary_call *call)
 {
-	call->is_second_read_index = is_replicated(api) && !call->is_second_read_index;
-	call->awaits_read_index = call->is_second_read_index;
-	return call->is_second_read_index;
+	call->read_index.is_second = is_replicated(api) && !call->read_index.is_second;
+	call->read_index.is_pending = call->read_index.is_second;
+	return call->read_index.is_second;
 }
 
 enum ary_step ary_consistency_finish(struct ary_api *api, struct ary_call *call)
@@ -131,23 +131,23 @@ enum ary_step ary_consistency_finish(struct ary_api *api, struct ary_call *call)
 	struct ary_cluster_state state;
 	struct ary_error err;
 
-	call->awaits_read_index = false;
-	call->is_brief = call->is_second_read_index;
-	if (step != ARY_STEP_GO_ON || call->read.status == ARY_OK)
+	call->read_index.is_pending = false;
+	call->is_brief = call->read_index.is_second;
+	if (step != ARY_STEP_GO_ON || call->read_index.request.status == ARY_OK)
 		return step;
 	ary_cluster_describe(api->cluster, &state);
-	(void)ary_fail(&err, call->read.status,
+	(void)ary_fail(&err, call->read_index.request.status,
 		       "this node cannot confirm that it has the latest writes%s; "
 		       "?consistency=stale %s what it has",
 		       ary_cluster_has_full_disk(&state) ? ", and its disk is full" : "",
 		       call->compaction.full ? "compacts" : "reads");
-	return ary_problem_respond_status(call, call->read.status, &err);
+	return ary_problem_respond_status(call, call->read_index.request.status, &err);
 }
 
 void ary_consistency_note_seq(struct ary_api *api, struct ary_call *call)
 {
 	if (is_replicated(api))
-		call->visible_seq = ary_visibility_seq(ary_api_store(api));
+		call->read_index.visible_seq = ary_visibility_seq(ary_api_store(api));
 }
 
 /* Whether the response is proxied from another shard and already has that shard's Aryavarth-Seq. */
@@ -170,11 +170,12 @@ void ary_consistency_add_seq(struct ary_api *api, struct ary_call *call)
 
 	if (!is_replicated(api) || has_owner_seq(call))
 		return;
-	if (call->visible_seq == 0)
+	if (call->read_index.visible_seq == 0)
 		ary_consistency_note_seq(api, call);
 	/* Send at least the seq of the call's own write. The leader may have committed that write,
 	 * although this node has not applied it yet. */
-	size_t size = ary_format_u64(ary_max_u64(call->visible_seq, call->write.seq), digits);
+	size_t size =
+		ary_format_u64(ary_max_u64(call->read_index.visible_seq, call->write.seq), digits);
 	ary_response_plain(&call->response, "Aryavarth-Seq", (struct ary_bytes){digits, size});
 	call->response.value_seq = 0;
 }

@@ -116,7 +116,7 @@ void ary_keys_create_finish(struct ary_api *api, struct ary_call *call)
 {
 	/* If the generated key exists already, retry with a new one. Such a collision is very
 	 * unlikely, but possible if the clock was set back. */
-	if (call->write.status == ARY_CONFLICT && call->tries++ < TRIES_MAX) {
+	if (call->write.status == ARY_CONFLICT && call->retry.tries++ < TRIES_MAX) {
 		if (choose_key(api, call) == ARY_STEP_GO_ON)
 			call->write.key = call->key;
 		return;

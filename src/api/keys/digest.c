@@ -221,8 +221,8 @@ void ary_digests_add(struct ary_digests *digests, struct ary_bytes bytes)
 /* Adds SHA256, the body's verified digest, to CALL's write, so that it is stored with the value. */
 static void store(struct ary_call *call, const uint8_t sha256[ARY_SHA256_BYTES])
 {
-	memcpy(call->sha256, sha256, ARY_SHA256_BYTES);
-	call->write.attributes.sha256 = (struct ary_bytes){call->sha256, ARY_SHA256_BYTES};
+	memcpy(call->put.sha256, sha256, ARY_SHA256_BYTES);
+	call->write.attributes.sha256 = (struct ary_bytes){call->put.sha256, ARY_SHA256_BYTES};
 }
 
 static enum ary_step compare(struct visit *visit, const struct algorithm *algorithm,

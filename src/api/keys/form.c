@@ -42,31 +42,31 @@ enum ary_step ary_form_check(struct ary_api *api, struct ary_call *call)
 	struct ary_error err;
 	enum ary_status status;
 
-	if (!ary_multipart_is_form(call->type))
+	if (!ary_multipart_is_form(call->put.type))
 		return ARY_STEP_GO_ON;
-	if (call->encoding.size > 0) {
+	if (call->put.encoding.size > 0) {
 		status = ary_fail(&err, ARY_UNSUPPORTED, "the form has a Content-Encoding");
 		return refuse(api, call, status, &err);
 	}
-	call->form = ary_try_alloc_zeroed(sizeof(*call->form));
-	if (call->form == NULL)
+	call->put.form = ary_try_alloc_zeroed(sizeof(*call->put.form));
+	if (call->put.form == NULL)
 		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
-	status = ary_multipart_begin(&call->form->multipart, call->type, &err);
+	status = ary_multipart_begin(&call->put.form->multipart, call->put.type, &err);
 	return status == ARY_OK ? ARY_STEP_GO_ON : refuse(api, call, status, &err);
 }
 
 static enum ary_status take_type(struct ary_call *call, struct ary_error *err)
 {
-	call->type = ary_buf_view(&call->form->multipart.type);
-	call->sniffs_type = call->type.size == 0;
-	if (!ary_record_type_valid(call->type))
+	call->put.type = ary_buf_view(&call->put.form->multipart.type);
+	call->put.sniffs_type = call->put.type.size == 0;
+	if (!ary_record_type_valid(call->put.type))
 		return ary_fail(err, ARY_INVALID, "the Content-Type of the file is not valid");
 	return ARY_OK;
 }
 
 enum ary_step ary_form_take(struct ary_api *api, struct ary_call *call, uint64_t part_bytes)
 {
-	struct ary_form *form = call->form;
+	struct ary_form *form = call->put.form;
 	struct ary_buf *body = &call->body;
 	struct ary_error err;
 	enum ary_status status;
@@ -96,7 +96,7 @@ enum ary_step ary_form_take(struct ary_api *api, struct ary_call *call, uint64_t
 
 void ary_form_next_chunk(struct ary_call *call)
 {
-	struct ary_form *form = call->form;
+	struct ary_form *form = call->put.form;
 	struct ary_buf *body = &call->body;
 	size_t stored = body->size;
 

@@ -422,7 +422,7 @@ enum ary_step ary_kv_prepare(struct ary_api *api, struct ary_call *call, enum ar
 	call->write.context = call;
 	call->is_brief = true;
 	if (call->is_lock && op == ARY_WRITE_SET)
-		return ary_pin_mark(call, ary_buf_view(&call->meta));
+		return ary_pin_mark(call, ary_buf_view(&call->put.meta));
 	return ary_pin_begin(api, call);
 }
 

@@ -46,14 +46,14 @@ enum ary_status ary_pin_read(struct ary_api *api, struct ary_call *call, struct 
 enum ary_step ary_pin_mark(struct ary_call *call, struct ary_bytes meta)
 {
 	struct ary_error err;
-	enum ary_status status = ary_lock_mark_add(meta, &call->marked_meta, &err);
+	enum ary_status status = ary_lock_mark_add(meta, &call->put.marked_meta, &err);
 
 	if (status == ARY_TOO_LARGE)
 		return ary_problem_respond(call, ARY_PROBLEM_METADATA_TOO_LARGE,
 					   "with the mark of a lock, %s", err.text);
 	if (status != ARY_OK)
 		return ary_problem_respond_status(call, status, &err);
-	call->write.attributes.meta = ary_buf_view(&call->marked_meta);
+	call->write.attributes.meta = ary_buf_view(&call->put.marked_meta);
 	return ARY_STEP_PARK;
 }
 
@@ -93,13 +93,13 @@ enum ary_step ary_pin_check(struct ary_call *call)
 		return step;
 	step = ary_query_text(call, "ID", &storage, &id);
 	if (step == ARY_STEP_GO_ON)
-		call->fence = make_fence(call->key, id);
+		call->retry.fence = make_fence(call->key, id);
 	ary_buf_release(&storage);
 	if (step != ARY_STEP_GO_ON)
 		return step;
-	if (call->fence == NULL)
+	if (call->retry.fence == NULL)
 		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
-	call->fence->needs_lock = needs_lock;
+	call->retry.fence->needs_lock = needs_lock;
 	return ARY_STEP_GO_ON;
 }
 
@@ -108,7 +108,7 @@ enum ary_step ary_pin_check(struct ary_call *call)
  * proceed, otherwise RESPOND. */
 static enum ary_step evaluate_fence(struct ary_call *call, const struct ary_value *lock)
 {
-	const struct ary_fence *fence = call->fence;
+	const struct ary_fence *fence = call->retry.fence;
 
 	if (lock != NULL && ary_holder_is_named(lock, fence->id))
 		return ARY_STEP_PARK;
@@ -124,7 +124,7 @@ static enum ary_step evaluate_fence(struct ary_call *call, const struct ary_valu
  * precondition (a Check) to that write: the lock must still have the revision that was read. */
 static enum ary_step pin_lock(struct ary_api *api, struct ary_call *call)
 {
-	struct ary_fence *fence = call->fence;
+	struct ary_fence *fence = call->retry.fence;
 	struct ary_value lock;
 	struct ary_error err;
 
@@ -188,7 +188,7 @@ static bool may_replace_lock(const struct ary_call *call)
  * then gets no separate Check, because a batch cannot have a key twice. */
 static bool fences_itself(const struct ary_call *call)
 {
-	return call->fence != NULL && ary_lock_mark_has_suffix(call->key);
+	return call->retry.fence != NULL && ary_lock_mark_has_suffix(call->key);
 }
 
 /* Evaluates the preconditions of CALL against VALUE, the key's current value (NULL: none).
@@ -206,7 +206,7 @@ static enum ary_step evaluate_key(struct ary_api *api, struct ary_call *call,
 	if (ary_conditional_evaluate(call, value->seq, value->time_ms, now_ms) != ARY_VERDICT_GO_ON)
 		return ary_conditional_fail(call, value->seq);
 	if (may_replace_lock(call) && ary_lock_mark_is_set(call->key, value->attributes.meta))
-		return ary_pin_mark(call, ary_buf_view(&call->meta));
+		return ary_pin_mark(call, ary_buf_view(&call->put.meta));
 	return ARY_STEP_PARK;
 }
 
@@ -215,7 +215,7 @@ static void unpin_key(struct ary_call *call)
 {
 	call->write.if_match = call->if_match;
 	call->write.if_none_match = call->if_none_match;
-	call->pins = PINS_MAX;
+	call->retry.pins = PINS_MAX;
 }
 
 /* Reads the key's value, evaluates the preconditions, and makes the write conditional on the
@@ -234,7 +234,7 @@ static enum ary_step pin_key(struct ary_api *api, struct ary_call *call)
 
 	if (status == ARY_WOULD_BLOCK)
 		return ary_cold_read_defer(call, ARY_READ_RECORD, pin_key);
-	call->write.attributes.meta = ary_buf_view(&call->meta);
+	call->write.attributes.meta = ary_buf_view(&call->put.meta);
 	if (status == ARY_CORRUPT && is_for_mark) {
 		unpin_key(call);
 		return ARY_STEP_PARK;
@@ -242,11 +242,11 @@ static enum ary_step pin_key(struct ary_api *api, struct ary_call *call)
 	if (status != ARY_OK && status != ARY_NOT_FOUND)
 		return ary_problem_respond_status(call, status, &err);
 	step = evaluate_key(api, call, status == ARY_OK ? &value : NULL);
-	call->pinned_seq = status == ARY_OK ? value.seq : 0;
+	call->retry.pinned_seq = status == ARY_OK ? value.seq : 0;
 	if (status == ARY_OK)
 		ary_value_release(&value);
-	ary_write_pin(&call->write, &call->pinned_seq);
-	if (++call->pins == PINS_MAX && is_for_mark)
+	ary_write_pin(&call->write, &call->retry.pinned_seq);
+	if (++call->retry.pins == PINS_MAX && is_for_mark)
 		unpin_key(call);
 	return step;
 }
@@ -260,14 +260,15 @@ static bool depends_on_key(struct ary_api *api, const struct ary_call *call)
 
 bool ary_pin_is_needed(struct ary_api *api, const struct ary_call *call)
 {
-	return (call->fence != NULL || depends_on_key(api, call)) && !ary_proxy_is_active(call);
+	return (call->retry.fence != NULL || depends_on_key(api, call)) &&
+	       !ary_proxy_is_active(call);
 }
 
 enum ary_step ary_pin_begin(struct ary_api *api, struct ary_call *call)
 {
 	enum ary_step step = ARY_STEP_PARK;
 
-	if (call->fence != NULL && !fences_itself(call))
+	if (call->retry.fence != NULL && !fences_itself(call))
 		step = pin_lock(api, call);
 	/* If pin_lock has missed the page cache, it has deferred itself to a reader thread. Defer
 	 * this whole function instead, so that the key is checked there as well. */
@@ -280,8 +281,9 @@ bool ary_pin_retry(struct ary_api *api, struct ary_call *call)
 {
 	if (call->write.status != ARY_CONFLICT)
 		return false;
-	bool is_of_lock = call->fence != NULL && call->write.batch_failed == &call->fence->check;
-	if (!is_of_lock && (call->pins == 0 || call->pins >= PINS_MAX))
+	bool is_of_lock = call->retry.fence != NULL &&
+			  call->write.batch_failed == &call->retry.fence->check;
+	if (!is_of_lock && (call->retry.pins == 0 || call->retry.pins >= PINS_MAX))
 		return false;
 	if (!ary_consistency_wait_again(api, call))
 		(void)(is_of_lock ? pin_lock(api, call) : pin_key(api, call));

@@ -43,9 +43,9 @@ static enum ary_step read_text(struct ary_call *call, enum ary_field_id id, cons
 static enum ary_step check_type(struct ary_call *call)
 {
 	enum ary_step step = read_text(call, ARY_FIELD_CONTENT_TYPE, "Content-Type",
-				       ARY_PROBLEM_BAD_CONTENT_TYPE, &call->type);
+				       ARY_PROBLEM_BAD_CONTENT_TYPE, &call->put.type);
 
-	call->sniffs_type = is_form(call->type);
+	call->put.sniffs_type = is_form(call->put.type);
 	return step;
 }
 
@@ -73,7 +73,7 @@ static enum ary_step check_encoding(struct ary_call *call)
 		return ary_problem_respond(call, ARY_PROBLEM_BAD_CONTENT_ENCODING,
 					   "it is not a list of codings");
 	if (!ary_bytes_are_caseless(encoding, "identity"))
-		call->encoding = encoding;
+		call->put.encoding = encoding;
 	return ARY_STEP_GO_ON;
 }
 
@@ -88,7 +88,7 @@ static enum ary_step add_metadata(struct ary_call *call, const struct ary_field 
 	if (value.size == 0)
 		return ary_problem_respond(call, ARY_PROBLEM_BAD_METADATA,
 					   "a field has no value, and HTTP could not return it");
-	status = ary_meta_add(&call->meta, 0, name, value, &err);
+	status = ary_meta_add(&call->put.meta, 0, name, value, &err);
 	switch (status) {
 	case ARY_OK:
 		return ARY_STEP_GO_ON;
@@ -214,14 +214,14 @@ static bool is_text_so_far(const struct ary_sniff *sniff)
 
 void ary_value_headers_sniff(struct ary_call *call)
 {
-	if (call->sniffs_type)
-		sniff_bytes(&call->sniff, ary_buf_view(&call->body));
+	if (call->put.sniffs_type)
+		sniff_bytes(&call->put.sniff, ary_buf_view(&call->body));
 }
 
 /* Returns the sniffed type, for a value whose client gave none. Compressed bytes are never text. */
 static struct ary_bytes type_of_bytes(const struct ary_call *call)
 {
-	bool is_text = call->encoding.size == 0 && is_text_so_far(&call->sniff);
+	bool is_text = call->put.encoding.size == 0 && is_text_so_far(&call->put.sniff);
 
 	return ary_bytes_of(is_text ? ARY_TYPE_TEXT : ARY_TYPE_BYTES);
 }
@@ -229,19 +229,19 @@ static struct ary_bytes type_of_bytes(const struct ary_call *call)
 bool ary_value_headers_fill(struct ary_call *call)
 {
 	struct ary_write *write = &call->write;
-	struct ary_buf *copies = &call->copies;
+	struct ary_buf *copies = &call->put.copies;
 
-	if (call->sniffs_type)
-		call->type = type_of_bytes(call);
+	if (call->put.sniffs_type)
+		call->put.type = type_of_bytes(call);
 	copies->size = 0;
-	if (!ary_buf_append(copies, call->type) || !ary_buf_append(copies, call->encoding))
+	if (!ary_buf_append(copies, call->put.type) || !ary_buf_append(copies, call->put.encoding))
 		return false;
-	write->attributes.type = (struct ary_bytes){copies->data, call->type.size};
+	write->attributes.type = (struct ary_bytes){copies->data, call->put.type.size};
 	write->attributes.encoding = (struct ary_bytes){NULL, 0};
-	if (call->encoding.size > 0)
-		write->attributes.encoding =
-			(struct ary_bytes){copies->data + call->type.size, call->encoding.size};
-	write->attributes.meta = ary_buf_view(&call->meta);
+	if (call->put.encoding.size > 0)
+		write->attributes.encoding = (struct ary_bytes){copies->data + call->put.type.size,
+								call->put.encoding.size};
+	write->attributes.meta = ary_buf_view(&call->put.meta);
 	return true;
 }
 

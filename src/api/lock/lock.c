@@ -40,8 +40,8 @@ static enum ary_step respond_locked(struct ary_call *call, const struct ary_valu
 /* Makes the write of CALL conditional on the lock having revision SEQ (0: the lock is free). */
 static void pin(struct ary_call *call, uint64_t seq)
 {
-	call->pinned_seq = seq;
-	ary_write_pin(&call->write, &call->pinned_seq);
+	call->retry.pinned_seq = seq;
+	ary_write_pin(&call->write, &call->retry.pinned_seq);
 }
 
 /* Counts a retry after a lost race. Returns GO_ON, or RESPOND after TRIES_MAX retries. */
@@ -49,7 +49,7 @@ static enum ary_step count_try(struct ary_call *call)
 {
 	struct ary_error err;
 
-	if (call->tries++ < TRIES_MAX)
+	if (call->retry.tries++ < TRIES_MAX)
 		return ARY_STEP_GO_ON;
 	(void)ary_fail(&err, ARY_BUSY,
 		       "other clients keep acquiring and releasing the lock; try again");
@@ -138,15 +138,15 @@ static enum ary_step rewrite(struct ary_call *call, const struct ary_value *valu
 	const struct ary_attributes *attributes = &value->attributes;
 	struct ary_write *write = &call->write;
 
-	call->copies.size = 0;
-	if (!ary_buf_reserve(&call->copies,
+	call->put.copies.size = 0;
+	if (!ary_buf_reserve(&call->put.copies,
 			     value->value.size + ary_attributes_size(attributes) + 1))
 		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
-	write->value = append_copy(&call->copies, value->value);
+	write->value = append_copy(&call->put.copies, value->value);
 	write->attributes =
-		(struct ary_attributes){.type = append_copy(&call->copies, attributes->type)};
-	write->attributes.encoding = append_copy(&call->copies, attributes->encoding);
-	write->attributes.sha256 = append_copy(&call->copies, attributes->sha256);
+		(struct ary_attributes){.type = append_copy(&call->put.copies, attributes->type)};
+	write->attributes.encoding = append_copy(&call->put.copies, attributes->encoding);
+	write->attributes.sha256 = append_copy(&call->put.copies, attributes->sha256);
 	pin(call, value->seq);
 	return ary_pin_mark(call, attributes->meta);
 }

@@ -298,11 +298,44 @@ struct ary_call_spares {
 	struct ary_buf text; /* for the `text` of a response */
 };
 
+struct ary_form;
+
+/* The attributes of the value that a PUT stores. The call's `write` borrows from them. */
+struct ary_put_state {
+	struct ary_bytes type;		  /* the Content-Type */
+	bool sniffs_type;		  /* `type` is guessed; see api/keys/value_headers.h */
+	struct ary_sniff sniff;		  /* sniffs the type from the body */
+	struct ary_form *form;		  /* owned: parses a multipart body; see api/keys/form.h */
+	struct ary_bytes encoding;	  /* the Content-Encoding */
+	struct ary_buf meta;		  /* see log/meta.h */
+	struct ary_buf marked_meta;	  /* `meta` plus the entry that marks a lock */
+	struct ary_buf copies;		  /* holds copied strings, such as the content type */
+	uint8_t sha256[ARY_SHA256_BYTES]; /* the verified digest, if `write` has one */
+};
+
+struct ary_fence;
+
+/* What a write keeps between its tries; see api/keys/pin.h. */
+struct ary_retry_state {
+	unsigned pins; /* how often the write was tried with a pin */
+	uint64_t pinned_seq;
+	struct ary_fence *fence; /* owned: fencing of a write with a lock ID */
+	/* How often the call was retried because another client's write came first; see
+	 * api/keys/create.c and api/lock/lock.c. */
+	unsigned tries;
+};
+
+/* ReadIndex: the wait before a linearizable read in a cluster; see api/keys/consistency.h. */
+struct ary_read_index_state {
+	struct ary_read request;
+	bool is_pending;      /* `request` is in progress */
+	bool is_second;	      /* the wait precedes the retry of a failed compare-and-swap */
+	uint64_t visible_seq; /* this node's visible seq before the call read data */
+};
+
 struct ary_jwks_source;
 struct ary_route;
 struct ary_action;
-struct ary_fence;
-struct ary_form;
 struct ary_grant;
 struct ary_shed_queue;
 
@@ -382,37 +415,19 @@ struct ary_call {
 	struct ary_bytes authority; /* host and port in the request; empty: there are none */
 	bool has_forwarded_prefix;  /* the response depends on X-Forwarded-Prefix */
 	struct ary_bytes query;	    /* still encoded, without the question mark */
-	struct ary_bytes type;	    /* the Content-Type of a PUT */
-	bool sniffs_type;	    /* `type` is guessed; see api/keys/value_headers.h */
-	struct ary_sniff sniff;	    /* sniffs the type from the body */
-	struct ary_form *form;	    /* owned: parses a multipart PUT; see api/keys/form.h */
-	struct ary_bytes encoding;  /* the Content-Encoding of a PUT */
-	struct ary_buf meta;	    /* the metadata of a PUT; see log/meta.h */
-	struct ary_buf marked_meta; /* `meta` plus the entry that marks a lock */
-	/* storage for copied strings that `write` points to, such as the content type */
-	struct ary_buf copies;
-	uint8_t sha256[ARY_SHA256_BYTES]; /* verified digest of a PUT, if `write` has one */
+	struct ary_put_state put;
 	struct ary_match_set if_match;
 	struct ary_match_set if_none_match;
 	/* owned; the lists of seqs in `if_match` and `if_none_match` point into it */
 	uint64_t *match_seqs;
-	unsigned pins; /* how often `write` was tried with a pin; see api/keys/pin.h */
-	uint64_t pinned_seq;
-	struct ary_fence *fence; /* owned: fencing of a write with a lock ID (api/keys/pin.h) */
-	/* How often the call was retried because another client's write came first; see
-	 * api/keys/create.c and api/lock/lock.c. */
-	unsigned tries;
+	struct ary_retry_state retry;
 	/* The action's own state between steps (NULL: none), and its destructor. */
 	void *work;
 	void (*free_work)(void *work);
 	bool asks_durability; /* the request sets the durability of its write, such as `always` */
 	struct ary_write write;
 	struct ary_compaction_request compaction;
-	struct ary_read read;	/* the ReadIndex request; see api/keys/consistency.h */
-	bool awaits_read_index; /* `read` is in progress */
-	/* `read` is a second ReadIndex wait, before a failed compare-and-swap is retried */
-	bool is_second_read_index;
-	uint64_t visible_seq; /* in a cluster: this node's visible seq before the call read data */
+	struct ary_read_index_state read_index;
 	struct ary_cold cold;
 	struct ary_changes changes;  /* the http layer reads this after HIJACK */
 	struct ary_rate_usage usage; /* the http layer takes this after HIJACK */

@@ -83,7 +83,7 @@ static enum ary_step limit_body(struct ary_call *call, struct ary_bytes rules, u
 	uint64_t value_bytes = frame_bytes == 0 ? length : 0;
 	struct ary_error err;
 
-	if (ary_quota_check_size(rules, value_bytes, ary_buf_view(&call->meta), &err) != ARY_OK)
+	if (ary_quota_check_size(rules, value_bytes, ary_buf_view(&call->put.meta), &err) != ARY_OK)
 		return ary_problem_respond_status(call, err.status, &err);
 	if (bytes_max >= call->body_bytes_max)
 		return ARY_STEP_GO_ON;

@@ -200,7 +200,7 @@ static bool pass_chunks(struct ary_api *api, struct api_request *request)
 		if (ary_api_finish_chunk(api, call) == ARY_STEP_RESPOND)
 			return false;
 		/* Some of a form may wait for more. */
-		assert_true(call->body.size == 0 || call->form != NULL);
+		assert_true(call->body.size == 0 || call->put.form != NULL);
 	}
 	return true;
 }
