@@ -60,7 +60,7 @@ while :; do
 	others=$((others + ${first#* }))
 	[ "$cursor" != 0 ] || break
 done
-[ "$others" -eq 0 ] || echo "left out $others keys that are no strings" >&2
+[ "$others" -eq 0 ] || echo "left out $others keys that are not strings" >&2
 omitted=$(redis-cli "$@" --raw --eval "$script" , --omitted) || :
 case $omitted in
 omitted*) echo "$omitted" | sed 1d ;;

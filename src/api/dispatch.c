@@ -181,7 +181,8 @@ static void complete(struct ary_api *api, struct ary_call *call)
 {
 	if (call->usage.subject != NULL)
 		ary_rate_take_response(call);
-	/* A proxy or a command is no EventSource, and needs the status to know what to do next. */
+	/* A proxy or a command is not an EventSource, and needs the status to know what to do
+	 * next. */
 	if ((call->response.status == 503 || call->response.status == 429) &&
 	    !ary_call_has_any(call,
 			      ARY_FIELD_BIT(ARY_FIELD_ARYAVARTH_PASSES) | ARY_IDENTITY_FIELDS))

@@ -42,7 +42,7 @@ static struct ary_bytes to_lower(struct ary_bytes word, uint8_t out[ARY_EDIT_BYT
 	return (struct ary_bytes){out, word.size};
 }
 
-/* Whether NAME is at most one edit away from KNOWN, apart from case. A single letter is no typo:
+/* Whether NAME is at most one edit away from KNOWN, apart from case. A single letter is not a typo:
  * `t` is a common cache buster, although `at` is near. */
 static bool is_typo(struct ary_bytes name, struct ary_bytes known)
 {

@@ -22,7 +22,7 @@ static const struct {
 	{"id:", "a stream of events; ask for changes without Accept: text/event-stream"},
 };
 
-/* Whether LINE has a comma, semicolon or tab, and is no fragment of JSON. */
+/* Whether LINE has a comma, semicolon or tab, and is not a fragment of JSON. */
 static bool resembles_csv(struct ary_bytes line)
 {
 	for (size_t i = 0; i < line.size; i++) {

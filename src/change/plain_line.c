@@ -27,7 +27,7 @@ static inline bool take(struct reader *reader, const char *literal)
 	return true;
 }
 
-/* A newline is no space here, because it ends the line. */
+/* A newline is not a space here, because it ends the line. */
 static inline void skip_space(struct reader *reader)
 {
 	while (take(reader, " ") || take(reader, "\t") || take(reader, "\r"))

@@ -133,7 +133,7 @@ enum ary_cluster_stall {
 };
 
 struct ary_cluster_state {
-	size_t self;	 /* index in `members`; SIZE_MAX: this node is no member */
+	size_t self;	 /* index in `members`; SIZE_MAX: this node is not a member */
 	size_t leader;	 /* index in `members`; SIZE_MAX: no leader is known */
 	bool is_forming; /* this node waits for the others, to bootstrap or join a cluster */
 	bool is_copying; /* this node is copying another node's store */

@@ -59,7 +59,7 @@ struct ary_view {
 	bool is_leader;	 /* this node is the leader, and has applied all entries of earlier terms */
 	uint64_t led_ms; /* when the commit thread last saw a leader */
 	/* The next three arrays are indexed by peer. */
-	uint64_t ids[ARY_PEERS_MAX];	    /* member ids; 0: that peer is no member */
+	uint64_t ids[ARY_PEERS_MAX];	    /* member ids; 0: that peer is not a member */
 	uint64_t match_seqs[ARY_PEERS_MAX]; /* match indexes, as far as known */
 	uint64_t skipped[ARY_PEERS_MAX];    /* see ary_raft_skipped_seqs; leader only */
 	uint64_t committed; /* the commit index; `ids` reflects all membership changes up to it */
@@ -245,7 +245,7 @@ uint64_t ary_cluster_peer_bytes(const struct ary_cluster *cluster);
 bool ary_cluster_lacks_quota(struct ary_cluster *cluster, size_t peer,
 			     const struct ary_write *write);
 
-/* Returns why PEER, the leader, cannot compute WRITE. NULL: it can, or WRITE is no update. */
+/* Returns why PEER, the leader, cannot compute WRITE. NULL: it can, or WRITE is not an update. */
 const char *ary_cluster_why_no_update(struct ary_cluster *cluster, size_t peer,
 				      const struct ary_write *write);
 

@@ -12,7 +12,7 @@
 struct ary_membership_timeout {
 	uint64_t limit_ms;
 	uint64_t deadline_ms;
-	uint64_t seq;	   /* the last entry at the start; later entries are no progress */
+	uint64_t seq;	   /* the last entry at the start; later entries are not progress */
 	uint64_t progress; /* the most so far */
 };
 

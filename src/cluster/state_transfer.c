@@ -191,7 +191,7 @@ void ary_cluster_serve_copy(void *context, struct ary_link *link, struct ary_byt
 	struct ary_store *store = ary_cluster_enter(cluster);
 	if (store == NULL)
 		return;
-	/* The receiver reads nothing while it syncs, so a stalled connection is no error. */
+	/* The receiver reads nothing while it syncs, so a stalled connection is not an error. */
 	ary_link_allow_pauses(link);
 	ary_link_set_timeout(link, SILENCE_MS_MAX);
 	struct sender sender = {.cluster = cluster,
@@ -242,7 +242,7 @@ enum ary_status ary_cluster_check_node(struct ary_cluster *cluster, struct ary_e
 	const struct ary_node *node = &cluster->node;
 	struct ary_node stored;
 	enum ary_status status = ary_node_read(cluster->root, &stored, err);
-	/* An emptied directory is fine if the node is no member yet: it had nothing to lose. */
+	/* An emptied directory is fine if the node is not a member yet: it had nothing to lose. */
 	bool is_same = stored.id == node->id || (stored.id == 0 && node->cluster == 0);
 
 	return status == ARY_OK && !is_same
@@ -274,7 +274,7 @@ static void report_progress(void *context)
 	ary_cluster_broadcast_copy_progress(copy->cluster, progress);
 }
 
-/* Receives the first frame that is no COPY_WAIT. */
+/* Receives the first frame that is not a COPY_WAIT. */
 static enum ary_status await_sender(struct copy *copy, struct ary_copy_frame *out)
 {
 	const struct ary_cluster *cluster = copy->cluster;
@@ -395,11 +395,13 @@ static enum ary_status check_unused(struct copy *copy)
 		return status;
 	bool has_data = inventory.bytes > 0;
 	ary_inventory_release(&inventory);
-	return has_data ? ary_fail(copy->err, ARY_INVALID,
-				   "%s has got data since this node was started, and would lose "
-				   "it; empty it, so that it can copy the cluster's data",
-				   copy->cluster->options.path)
-			: ARY_OK;
+	return has_data
+		       ? ary_fail(
+				 copy->err, ARY_INVALID,
+				 "%s has received data since this node was started, and would lose "
+				 "it; empty it, so that it can copy the cluster's data",
+				 copy->cluster->options.path)
+		       : ARY_OK;
 }
 
 enum ary_status ary_cluster_copy_from(struct ary_cluster *cluster, size_t from, bool wants_leader,

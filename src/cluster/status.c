@@ -252,7 +252,7 @@ void ary_cluster_advance_replicated_seq(struct ary_cluster *cluster)
 	ary_mutex_lock(&cluster->lock);
 	uint64_t seq = cluster->view.committed;
 	for (size_t peer = 0; peer < ARY_PEERS_MAX; peer++) {
-		/* A node that is replaced at its own address is no member for a moment. */
+		/* A node that is replaced at its own address is not a member for a moment. */
 		bool is_member = cluster->view.ids[peer] != 0 ||
 				 ary_membership_is_adding(&cluster->membership, peer);
 

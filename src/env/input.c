@@ -113,7 +113,7 @@ static enum ary_status measure(int fd, const char *path, uint64_t *out, struct a
 	struct stat status;
 
 	if (fstat(fd, &status) != 0)
-		return ary_fail_errno(err, errno, "cannot look at %s", path);
+		return ary_fail_errno(err, errno, "cannot stat %s", path);
 	if (S_ISDIR(status.st_mode))
 		return ary_fail(err, ARY_IO, "%s is a directory", path);
 	/* Do not limit standard input by its file's size: reading may begin in the middle of that

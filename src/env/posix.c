@@ -60,7 +60,7 @@ static enum ary_status check_regular(int fd, const struct posix_dir *dir, const 
 	struct stat status;
 
 	if (stat_fd(fd, &status) != 0)
-		return ary_fail_errno(err, errno, "cannot look at %s/%s", dir->path, name);
+		return ary_fail_errno(err, errno, "cannot stat %s/%s", dir->path, name);
 	if (!S_ISREG(status.st_mode))
 		return ary_fail(err, ARY_IO, "%s/%s is not a regular file", dir->path, name);
 	return ARY_OK;
@@ -170,7 +170,7 @@ static enum ary_status file_size(struct ary_file *file, uint64_t *out, struct ar
 	struct stat status;
 
 	if (stat_fd(self->fd, &status) != 0)
-		return ary_fail_errno(err, errno, "cannot look at %s", self->path);
+		return ary_fail_errno(err, errno, "cannot stat %s", self->path);
 	*out = (uint64_t)status.st_size;
 	return ARY_OK;
 }

@@ -291,7 +291,7 @@ enum ary_status ary_posix_dir_space(struct ary_dir *dir, bool exact, uint64_t *f
 		result = fstatvfs(self->fd, &space);
 	} while (result != 0 && ary_posix_retry(&tries));
 	if (result != 0)
-		return ary_fail_errno(err, errno, "cannot see the space of %s", self->path);
+		return ary_fail_errno(err, errno, "cannot get the free space of %s", self->path);
 	/* A file system that reports no size is assumed to have room. If it is in fact full, a
 	 * write will fail. */
 	bool is_known = space.f_blocks > 0;

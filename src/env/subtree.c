@@ -113,7 +113,7 @@ enum ary_status ary_subtree_stat(const struct ary_subtree *tree, const char *pat
 
 	if (status == ARY_OK &&
 	    fstatat(dir->fd, name, &info, AT_SYMLINK_NOFOLLOW | AT_EMPTY_PATH) != 0)
-		status = ary_fail_errno(err, errno, "cannot look at %s/%s", tree->path, path);
+		status = ary_fail_errno(err, errno, "cannot stat %s/%s", tree->path, path);
 	*out = kind_of(info.st_mode);
 	leave(tree, dir);
 	return status;

@@ -38,7 +38,7 @@ struct ary_body {
 	uint64_t reserved_bytes;
 	/* the event loop's counter of arriving bodies, which includes this one; or NULL */
 	struct ary_inbound_bodies *inbound;
-	bool is_held; /* a chunk is being stored, so the client's silence is no stall */
+	bool is_held; /* a chunk is being stored, so the client's silence is not a stall */
 };
 
 /* Begins the body of CALL, which may have been refused already. Borrows CALL until

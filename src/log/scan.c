@@ -204,7 +204,7 @@ static enum ary_status first_pass(struct scan *scan)
 		}
 		note_bad(scan, line.offset);
 		ary_fail(&scan->why, ARY_CORRUPT,
-			 line.kind == ARY_LINE_CUT ? "the line has no end"
+			 line.kind == ARY_LINE_CUT ? "the line lacks its newline"
 						   : "the line is too long");
 	}
 	return ARY_OK;

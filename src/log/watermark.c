@@ -61,7 +61,7 @@ enum ary_status ary_watermark_decode(struct ary_bytes bytes, struct ary_watermar
 	json_t *root;
 
 	if (newline == NULL)
-		return ary_fail(err, ARY_CORRUPT, "the line has no end");
+		return ary_fail(err, ARY_CORRUPT, "the line lacks its newline");
 	struct ary_bytes line = {bytes.data, (size_t)(newline - bytes.data) + 1};
 	if (!ary_record_intact(line))
 		return ary_fail(err, ARY_CORRUPT, "the checksum does not match");

@@ -16,8 +16,7 @@ enum { EVENTS_MAX = 256, FEW_MAX = 4 };
 
 static enum ary_status fail_init(struct ary_poller *poller, struct ary_error *err)
 {
-	enum ary_status status =
-		ary_fail_errno(err, errno, "cannot make a list of sockets to wait for");
+	enum ary_status status = ary_fail_errno(err, errno, "cannot create an epoll instance");
 
 	ary_poller_release(poller);
 	return status;

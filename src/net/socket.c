@@ -203,11 +203,11 @@ static enum ary_status bound_address(int fd, struct ary_address *out, struct ary
 	int result;
 
 	if (getsockname(fd, &name.any, &size) != 0)
-		return ary_fail_errno(err, errno, "cannot see the address of a socket");
+		return ary_fail_errno(err, errno, "cannot get the address of a socket");
 	result = getnameinfo(&name.any, size, bound.host, sizeof(bound.host), NULL, 0,
 			     NI_NUMERICHOST);
 	if (result != 0)
-		return ary_fail(err, ARY_IO, "cannot see the address of a socket: %s",
+		return ary_fail(err, ARY_IO, "cannot get the address of a socket: %s",
 				gai_strerror(result));
 	bound.port = ntohs(name.any.sa_family == AF_INET6 ? name.v6.sin6_port : name.v4.sin_port);
 	*out = bound;

@@ -94,7 +94,7 @@ bool ary_net_has_peer_closed(int fd);
 
 struct tcp_info;
 
-/* Returns the kernel's statistics of FD. All zero if FD is no TCP socket. */
+/* Returns the kernel's statistics of FD. All zero if FD is not a TCP socket. */
 struct tcp_info ary_net_tcp_info(int fd);
 
 /* Returns how long connections wait in the backlog of LISTEN_FD, from which FD was just accepted.

@@ -85,7 +85,7 @@ struct ary_store_options {
 	/* Values are evicted when the live bytes exceed this size. 0: never. Not with
 	 * `replicator`. */
 	uint64_t cache_bytes;
-	bool becomes_cache; /* with `cache_bytes`: accept a store that has keys and is no cache */
+	bool becomes_cache; /* with `cache_bytes`: accept an ordinary store that has keys */
 	bool ends_cache;    /* without `cache_bytes`: the store stops being marked as a cache */
 	/* ---- Performance ---- */
 	/* A segment is sealed at this size, or sooner on a small volume (store/space/space.h). */
@@ -153,7 +153,7 @@ void ary_store_options_default(struct ary_store_options *out);
  * NOT_FOUND: the directory is missing or holds no store, and `create` is false.
  * LOCKED: another process has the store open; the text names its pid.
  * CORRUPT: acknowledged data is damaged; the text names file, offset and seq. The log is unchanged.
- * INVALID: `cache_bytes` is set, but the store has keys and is no cache.
+ * INVALID: `cache_bytes` is set, but the store has keys and is not a cache.
  * UNSUPPORTED: a later format version. IO, NO_SPACE, NO_MEMORY.
  * READ_ONLY: the store is replicated, and neither `replicator` nor `no_expiry_writes` is set. */
 ARY_MUST_CHECK enum ary_status ary_store_open(const struct ary_store_options *options,
@@ -162,7 +162,7 @@ ARY_MUST_CHECK enum ary_status ary_store_open(const struct ary_store_options *op
 /* Takes STORE (NULL is fine). Answers the queued writes, stops a compaction, syncs the log, writes
  * a closing Mark, and releases the lock. Returns an error if the last sync or the closing Mark
  * failed, or if a failure had made the store read-only. The store is freed in any case. A disk that
- * is too full for the Mark is no error. */
+ * is too full for the Mark is not an error. */
 enum ary_status ary_store_close(struct ary_store *store, struct ary_error *err);
 
 /* ---- Reading ---- */

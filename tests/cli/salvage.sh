@@ -57,7 +57,7 @@ expect 1 salvage data new
 said '^0\.log: damaged from byte [0-9]* to [0-9]*: seq [0-9]* is lost$'
 said '^  perhaps a Set with seq [0-9]* of key key3; the key now has its value of seq [0-9]*$'
 said '^losses 1$'
-complained '^aryavarth: something is lost, and new has the rest'
+complained '^aryavarth: some data is lost, and new has the rest'
 cksum data/logs/* data/WATERMARK >after
 check "the damaged store is not changed" cmp before after
 expect 0 get --dir new key3

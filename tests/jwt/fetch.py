@@ -214,7 +214,7 @@ class OneServer:
         yield self.fails_later("endless", "1 MiB", stream(OK_HEAD + b"\r\n", b" " * 2 ** 20))
         yield self.fails_later("headers", "", stream(OK_HEAD, (b"X: %4000d\r\n" % 0) * 300))
         yield self.fails_later("html", "not valid JSON", answer(b"<html>Sign in"))
-        yield self.fails_later("json", "no JWK set", answer({"error": "busy"}))
+        yield self.fails_later("json", "not a JWK set", answer({"error": "busy"}))
         yield self.fails_later("blank", "is empty", answer(b""))
         yield self.fails_later("status", "status 500", answer({"keys": []}, 500))
         yield self.fails_later("down", "plain HTTP", redirect(bare + "/down/new"), has_tls=True)

@@ -26,7 +26,7 @@ for host in id.example 127.0.0.1.example localhost.example 128.0.0.1 '[::2]'; do
 done
 refuses http://127.0.0.1@id.example/jwks 'a user or a password'
 refuses https://a:b@id.example/jwks 'a user or a password'
-refuses 'https://[id.example/' 'no valid URL'
+refuses 'https://[id.example/' 'not a valid URL'
 refuses 'https://id.example/jwks ca=missing.pem' missing.pem
 refuses 'https://id.example/jwks ca=tokens' 'no certificate'
 : >empty.pem

@@ -33,7 +33,7 @@ class Value(collections.namedtuple("Value", "body expires author is_lock",
     """EXPIRES: an offset of the clock, or None. AUTHOR is metadata, or None."""
 
     def number(self):
-        """None: the value is no counter."""
+        """None: the value is not a counter."""
         is_number = re.fullmatch(b"-?[0-9]+", self.body) and int(self.body) in INT64
         return int(self.body) if is_number else None
 

@@ -179,7 +179,7 @@ static enum ary_status check_can_serve(const struct ary_cluster_state *state, st
 		       : ARY_OK;
 }
 
-/* BUSY if this node is no full member yet. A rolling update that went on would stop a voter that
+/* BUSY if this node is not a full member yet. A rolling update that went on would stop a voter that
  * the quorum still needs. */
 static enum ary_status check_has_joined(const struct ary_cluster_state *state,
 					struct ary_error *err)
@@ -202,7 +202,7 @@ enum ary_status ary_admin_cluster_check(const struct ary_cluster_state *state, b
 		return ary_fail(err, ARY_BUSY, "this node is copying the store from another node");
 	if (state->is_removed)
 		return ary_fail(err, ARY_BUSY, "this node was removed from the cluster");
-	/* While a node replays its log, it knows no leader. That is no error here, because the
+	/* While a node replays its log, it knows no leader. That is not an error here, because the
 	 * "replay" check of /readyz already reports it. */
 	if (!has_store)
 		return ARY_OK;

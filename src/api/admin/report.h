@@ -80,7 +80,7 @@ ARY_MUST_CHECK enum ary_status ary_report_read_page(struct ary_bytes body, ary_s
 
 /* Parses BODY, a page of GET /keys/KEY?history, and appends a line to OUT for each version.
  * *NEXT_OUT gets the token of the next page, and is empty after the last page. Fails with CORRUPT
- * if BODY is no such page, or with NO_MEMORY. */
+ * if BODY is not such a page, or with NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_report_read_versions(struct ary_bytes body, struct ary_buf *out,
 							struct ary_buf *next_out,
 							struct ary_error *err);

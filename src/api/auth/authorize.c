@@ -212,11 +212,10 @@ static enum ary_step admit_token(struct ary_api *api, struct ary_call *call, str
 		return refuse_caller(call, "the server does not know the token");
 	step = ary_jwt_has_shape(token)
 		       ? admit_user(api, call, issuers, token, digest)
-		       : refuse_user(api, call,
-				     &(struct ary_user_verdict){.reason = ARY_JWT_OPAQUE},
-				     "the server does not know the token, and it is no JWT; if it "
-				     "is an "
-				     "opaque access token, ask the provider for a signed JWT");
+		       : refuse_user(
+				 api, call, &(struct ary_user_verdict){.reason = ARY_JWT_OPAQUE},
+				 "the server does not know the token, and it is not a JWT; if "
+				 "it is an opaque access token, ask the provider for a signed JWT");
 	ary_issuers_unref(issuers);
 	return step;
 }

@@ -44,8 +44,8 @@ ARY_MUST_CHECK enum ary_status ary_access_read_token(struct ary_bytes field, boo
 enum ary_step ary_access_authenticate(struct ary_api *api, struct ary_call *call);
 
 /* Returns the WWW-Authenticate value for a 401 to CALL. The challenge is Basic only for a browser
- * navigation, a sign-in, or a client that is no browser. For a page's own fetch, Basic would open a
- * password dialog over the page. */
+ * navigation, a sign-in, or a client that is not a browser. For a page's own fetch, Basic would
+ * open a password dialog over the page. */
 const char *ary_access_challenge(const struct ary_call *call);
 
 /* Returns the action that says which permission CALL needs. For a proxied call, this is the

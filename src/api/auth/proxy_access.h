@@ -24,7 +24,8 @@
 
 #define ARY_PROXY_LIMITED "limited&"
 
-/* The name of the header's items that are no permissions, but quotas (api/quota/proxy_limits.h). */
+/* The name of the header's items that are not permissions, but quotas
+ * (api/quota/proxy_limits.h). */
 #define ARY_PROXY_LIMIT "limit"
 
 /* Whether CALL asks for a prefix, but the caller has the needed permission for only some of its

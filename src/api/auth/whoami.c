@@ -45,14 +45,15 @@ static const struct {
 	[ARY_CLAIM_OVERAGE] = {"overage",
 			       "the provider has left the claim out, as Entra does above 200 "
 			       "groups; let it send only the groups of this application"},
-	[ARY_CLAIM_EMPTY] = {"empty", "the claim is empty, or has only empty texts"},
+	[ARY_CLAIM_EMPTY] = {"empty", "the claim is empty, or has only empty strings"},
 	[ARY_CLAIM_NUMBER] = {"number",
 			      "the claim has a number, which counts only with numbers=true on the "
 			      "issuer line, and only without fraction and exponent"},
 	[ARY_CLAIM_OBJECT] = {"object", "the claim has an object; name one of its members with a "
 					"JSON pointer, such as {/a/b}"},
-	[ARY_CLAIM_WRONG_TYPE] = {"wrong_type", "the claim has true, false, null or a nested "
-						"array; it must be a text or an array of texts"},
+	[ARY_CLAIM_WRONG_TYPE] = {"wrong_type",
+				  "the claim has true, false, null or a nested "
+				  "array; it must be a string or an array of strings"},
 	[ARY_CLAIM_TOO_MANY] = {"too_many", "the claim has more than 200 values"},
 };
 

@@ -11,7 +11,7 @@ static enum ary_status read_members(const json_t *root, struct ary_bytes iss, st
 
 	if (json_object_get(root, "jwks_uri") == NULL ||
 	    json_is_array(json_object_get(root, "keys")))
-		return ary_fail(err, ARY_NOT_FOUND, "this is no openid-configuration");
+		return ary_fail(err, ARY_NOT_FOUND, "this is not an openid-configuration");
 	if (!ary_member_is(named, iss))
 		return ary_fail(err, ARY_INVALID,
 				"ISS of the issuer line must be the issuer of the "
@@ -22,7 +22,7 @@ static enum ary_status read_members(const json_t *root, struct ary_bytes iss, st
 					: "no URL");
 	if (url.size == 0 || !ary_bytes_printable(url))
 		return ary_fail(err, ARY_INVALID,
-				"the jwks_uri of the openid-configuration is no URL");
+				"the jwks_uri of the openid-configuration is not a URL");
 	return ary_buf_append(out, url) && ary_buf_append_nul(out)
 		       ? ARY_OK
 		       : ary_fail(err, ARY_NO_MEMORY, "no memory for the openid-configuration");

@@ -85,7 +85,7 @@ static const struct key_type {
 	const char *curve; /* `crv`, or NULL */
 	const char *algorithm;
 	const char *members[NUMBERS_MAX]; /* those that hold the key, in base64url */
-	/* Says why the decoded members are no usable key; NULL: they are one. */
+	/* Says why the decoded members are not a usable key; NULL: they are one. */
 	const char *(*check)(const struct ary_buf numbers[NUMBERS_MAX]);
 } key_types[] = {
 	{"RSA", NULL, "RS256", {"n", "e"}, check_rsa},
@@ -157,10 +157,10 @@ static const char *check_purpose(const json_t *jwk, const struct key_type *type)
 	     !ary_member_has(operations, ary_bytes_of("verify"))))
 		return "its use or key_ops is not for verifying signatures";
 	if (find_row(jwk, NULL) == NULL)
-		return "it is no RSA, P-256, P-384, P-521, Ed25519 or oct key";
+		return "it is not an RSA, P-256, P-384, P-521, Ed25519 or oct key";
 	if (type == NULL)
 		return "its alg is not supported for its kty and crv";
-	return id != NULL && !json_is_string(id) ? "its kid is no text" : NULL;
+	return id != NULL && !json_is_string(id) ? "its kid is not a string" : NULL;
 }
 
 /* Writes the JSON for libjose to OUT. Private members, such as `d`, stay behind. */
@@ -272,13 +272,14 @@ static enum ary_status add_keys(struct ary_jwk_set *set, const json_t *keys,
 	enum ary_status status = ARY_OK;
 
 	if (!json_is_array(keys))
-		return ary_fail(err, ARY_INVALID,
-				"this is no JWK set, which is an object with the array \"keys\"");
+		return ary_fail(
+			err, ARY_INVALID,
+			"this is not a JWK set, which is an object with the array \"keys\"");
 	for (size_t i = 0; status == ARY_OK && i < json_array_size(keys); i++) {
 		const char *reason = NULL;
 
 		if (!json_is_object(json_array_get(keys, i)))
-			return ary_fail(err, ARY_INVALID, "key %zu of the JWK set is no object",
+			return ary_fail(err, ARY_INVALID, "key %zu of the JWK set is not an object",
 					i + 1);
 		if (parser->is_public && has_secret(json_array_get(keys, i)))
 			reason = "it is a secret or a private key, and has been published";

@@ -42,8 +42,8 @@ struct ary_jwk_set {
 typedef void (*ary_jwk_set_skipped)(void *context, size_t position, const char *reason);
 
 /* Parses TEXT, and returns a reference. Calls SKIPPED (NULL is fine) for each key that it leaves
- * out. Fails with NO_MEMORY, or with INVALID if TEXT is no JWK set or has too many usable keys. No
- * message quotes TEXT, which may hold secrets. */
+ * out. Fails with NO_MEMORY, or with INVALID if TEXT is not a JWK set or has too many usable keys.
+ * No message quotes TEXT, which may hold secrets. */
 ARY_MUST_CHECK enum ary_status ary_jwk_set_parse(struct ary_bytes text, ary_jwk_set_skipped skipped,
 						 void *context, struct ary_jwk_set **out,
 						 struct ary_error *err);

@@ -63,7 +63,7 @@ static enum ary_status read_object(struct ary_bytes text, const char *name, json
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for the JWT");
 	if (*out == NULL && json_error_code(&error) == json_error_duplicate_key)
 		return ary_fail(err, ARY_DENIED, "the JWT's %s repeats a member", name);
-	return ary_fail(err, ARY_DENIED, "the JWT's %s is no JSON object", name);
+	return ary_fail(err, ARY_DENIED, "the JWT's %s is not a JSON object", name);
 }
 
 static enum ary_status check_header(struct ary_jwt *jwt, struct ary_error *err)
@@ -82,7 +82,7 @@ static enum ary_status check_header(struct ary_jwt *jwt, struct ary_error *err)
 		return ary_fail(err, ARY_DENIED,
 				"the JWT has crit, and the server supports no extension");
 	if (id != NULL && !json_is_string(id))
-		return ary_fail(err, ARY_DENIED, "the JWT's kid is no text");
+		return ary_fail(err, ARY_DENIED, "the JWT's kid is not a string");
 	return ARY_OK;
 }
 
@@ -274,10 +274,11 @@ static enum ary_status check_signature(struct ary_jwt *jwt, const struct ary_jwk
 	/* A provider with one key need not name it, and may still replace it. */
 	jwt->lacks_key = !has_id;
 	if (tries == ARY_JWT_TRIES_MAX)
-		return refuse(jwt, ARY_JWT_SIGNATURE,
-			      "the JWT's signature fits none of the first 32 keys; it needs a kid "
-			      "of its own",
-			      err);
+		return refuse(
+			jwt, ARY_JWT_SIGNATURE,
+			"the JWT's signature matches none of the first 32 keys; it needs a kid "
+			"of its own",
+			err);
 	if (tries > 0)
 		return refuse(jwt, ARY_JWT_SIGNATURE, "the JWT's signature is wrong", err);
 	return refuse(jwt, has_id ? ARY_JWT_ALGORITHM : ARY_JWT_UNKNOWN_KEY,
@@ -300,7 +301,7 @@ static enum ary_status check_times(struct ary_jwt *jwt, uint64_t now_ms, struct 
 	const json_t *begins = json_object_get(jwt->claims, "nbf");
 
 	if (!json_is_number(expires))
-		return ary_fail(err, ARY_DENIED, "the JWT's exp is missing, or is no number");
+		return ary_fail(err, ARY_DENIED, "the JWT's exp is missing, or is not a number");
 	jwt->expires_ms = to_ms(expires);
 	/* In milliseconds, today is after the year 50000, so such a JWT would never expire. */
 	if (jwt->expires_ms == ARY_DATE_MS_MAX)
@@ -310,7 +311,7 @@ static enum ary_status check_times(struct ary_jwt *jwt, uint64_t now_ms, struct 
 		return refuse(jwt, ARY_JWT_EXPIRED, "the JWT has expired (exp); get a new one",
 			      err);
 	if (begins != NULL && !json_is_number(begins))
-		return ary_fail(err, ARY_DENIED, "the JWT's nbf is no number");
+		return ary_fail(err, ARY_DENIED, "the JWT's nbf is not a number");
 	if (begins != NULL && to_ms(begins) > now_ms + ARY_JWT_NBF_LEEWAY_MS)
 		return refuse(jwt, ARY_JWT_NOT_YET_VALID, "the JWT is not valid yet (nbf)", err);
 	return ARY_OK;
@@ -323,7 +324,7 @@ static enum ary_status check_subject(struct ary_jwt *jwt, struct ary_error *err)
 	jwt->subject = ary_member_text(subject);
 	if (jwt->subject.size > 0 && jwt->subject.size <= ARY_JWT_SUBJECT_BYTES_MAX)
 		return ARY_OK;
-	return ary_fail(err, ARY_DENIED, "the JWT's sub must be a text of 1 to %d bytes%s",
+	return ary_fail(err, ARY_DENIED, "the JWT's sub must be a string of 1 to %d bytes%s",
 			ARY_JWT_SUBJECT_BYTES_MAX,
 			json_is_number(subject)
 				? ", or a whole number if the issuer line has numbers=true"

@@ -56,7 +56,7 @@ bool ary_jwt_has_audience(const struct ary_jwt *jwt);
 bool ary_jwt_is_for(const struct ary_jwt *jwt, struct ary_bytes audience,
 		    struct ary_bytes substitute);
 
-/* Checks that JWT is no logout token or security event, `exp` and `nbf` against NOW_MS, the
+/* Checks that JWT is not a logout token or security event, `exp` and `nbf` against NOW_MS, the
  * signature with KEYS (NULL: there is no set), and `sub`. Fails with DENIED or NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_jwt_verify(struct ary_jwt *jwt, const struct ary_jwk_set *keys,
 					      uint64_t now_ms, struct ary_error *err);

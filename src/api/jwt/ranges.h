@@ -24,7 +24,7 @@ struct ary_ranges {
 	uint32_t checksum; /* of `text`: tells whether two parties have the same segments */
 };
 
-/* Reads the segments of TOKEN. A token that is no JWT has none. Release RANGES also after a
+/* Reads the segments of TOKEN. A token that is not a JWT has none. Release RANGES also after a
  * failure. False: out of memory. */
 ARY_MUST_CHECK bool ary_ranges_init(struct ary_ranges *ranges, struct ary_bytes token);
 

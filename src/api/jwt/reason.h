@@ -4,7 +4,7 @@
 #define ARY_API_JWT_REASON_H
 
 enum ary_jwt_reason {
-	ARY_JWT_OPAQUE,	   /* the token is not in the token file, and is no JWT */
+	ARY_JWT_OPAQUE,	   /* the token is not in the token file, and is not a JWT */
 	ARY_JWT_MALFORMED, /* its form, or that of a required claim */
 	ARY_JWT_TYPE,	   /* it is a logout token or a security event */
 	ARY_JWT_ISSUER,

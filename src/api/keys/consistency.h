@@ -16,7 +16,8 @@ struct ary_api;
  * if the parameter is invalid. */
 enum ary_step ary_consistency_check(struct ary_api *api, struct ary_call *call);
 
-/* Starts the ReadIndex wait. CALL is woken when the wait ends, with the result in call->read_index.request. */
+/* Starts the ReadIndex wait. CALL is woken when the wait ends, with the result in
+ * call->read_index.request. */
 void ary_consistency_launch(struct ary_api *api, struct ary_call *call);
 
 /* The waits that a thread launches between these two calls start together at the second one, and

@@ -254,7 +254,7 @@ enum ary_step ary_digest_compare(struct ary_call *call, const struct ary_digests
 /* ---- Adding digests to a response ---- */
 
 /* Parses the weight of an algorithm in Want-Content-Digest or Want-Repr-Digest: 0 (not wanted) to
- * 10. Returns false if VALUE is no such weight. */
+ * 10. Returns false if VALUE is not such a weight. */
 static bool parse_weight(struct ary_bytes value, uint64_t *out)
 {
 	return ary_parse_u64(value, out) && *out <= WEIGHT_MAX;

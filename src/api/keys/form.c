@@ -116,5 +116,6 @@ enum ary_step ary_form_refuse(struct ary_api *api, struct ary_call *call)
 	if (type == NULL || !ary_multipart_is_form(*type))
 		return ARY_STEP_GO_ON;
 	return ary_problem_hint(api, call, ARY_PROBLEM_UNUSABLE_FORM,
-				"changes cannot come in a form", "curl -X POST -T FILE");
+				"changes cannot be sent as a multipart form",
+				"curl -X POST -T FILE");
 }

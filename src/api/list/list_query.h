@@ -25,7 +25,7 @@ enum ary_list_text {
 
 struct ary_list_query {
 	struct ary_bytes texts[ARY_LIST_TEXT_COUNT];
-	struct ary_needle *needle; /* of `contains`; NULL: the listing is no search */
+	struct ary_needle *needle; /* of `contains`; NULL: the listing is not a search */
 	uint64_t limit;
 	bool reverse;
 	bool count; /* only the number of keys is wanted */

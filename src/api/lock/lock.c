@@ -212,8 +212,8 @@ static enum ary_step respond_released(struct ary_call *call, const char *body)
 }
 
 /* Makes the removal conditional on the lock's current revision, if the caller holds the lock. A
- * lock that has expired, or was already released, is no error. An empty body releases the lock of
- * any holder, as `terraform force-unlock` expects. Returns PARK or RESPOND. */
+ * lock that has expired, or was already released, is not an error. An empty body releases the lock
+ * of any holder, as `terraform force-unlock` expects. Returns PARK or RESPOND. */
 static enum ary_step pin_release(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_bytes text = ary_buf_view(&call->body);

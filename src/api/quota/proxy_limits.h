@@ -4,7 +4,7 @@
  * limits as items of Aryavarth-Permissions (api/auth/proxy_access.h):
  *
  * - `limit=SOURCE:KEYS:BYTES:PREFIX` is one line of a token file. SOURCE numbers the proxying
- *   shards from 0. An empty KEYS or BYTES is no limit. Further lines with the same limits add
+ *   shards from 0. An empty KEYS or BYTES means no limit. Further lines with the same limits add
  *   only a space and their PREFIX, because a JWT may have a line for each of many groups.
  * - `limit=SOURCE:jwt` says that the caller has a JWT.
  *

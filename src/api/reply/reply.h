@@ -3,7 +3,7 @@
  * is parsed once, and code decides by its members, never by its text. released.h has the
  * exceptions.
  *
- * A body that is no complete JSON object has no members, and is no problem of Aryavarth.
+ * A body that is not a complete JSON object has no members, and is not a problem of Aryavarth.
  *
  * Threads: one for each reply. Limits: the caller must limit the size of the input. */
 #ifndef ARY_API_REPLY_REPLY_H

@@ -3,7 +3,7 @@
  *
  * Before a PUT, sccache asks with PROPFIND whether the folders of the path exist, and creates the
  * missing ones with MKCOL. Keys need no folders. So PROPFIND always gets 404, and MKCOL always gets
- * 201 and stores nothing. This is no WebDAV server: `Allow` names neither method. */
+ * 201 and stores nothing. This is not a WebDAV server: `Allow` names neither method. */
 #ifndef ARY_API_WEBDAV_WEBDAV_H
 #define ARY_API_WEBDAV_WEBDAV_H
 

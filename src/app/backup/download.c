@@ -33,7 +33,7 @@ static enum ary_status add_line(struct ary_backup_download *download, struct ary
 	enum ary_status status = ary_backup_line_read(line, &change, err);
 
 	if (status != ARY_OK)
-		return ary_error_wrap(err, status, "the change feed is no backup");
+		return ary_error_wrap(err, status, "the change feed is not a backup");
 	if (change.op == ARY_CHANGE_RESET)
 		return restart(download, err);
 	status = ary_backup_line_read_map(line, &download->map, err);

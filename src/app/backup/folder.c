@@ -133,7 +133,7 @@ static bool is_newer(const struct ary_backup_state *one, const struct ary_backup
 }
 
 /* Sorts the COUNT intact FILES of scripts by their Marks. This is an insertion sort, because
- * is_newer is no total order. It takes linear time, as the names have nearly sorted them. */
+ * is_newer is not a total order. It takes linear time, as the names have nearly sorted them. */
 static void sort_by_marks(struct ary_backup_file *files, size_t count)
 {
 	for (size_t i = 1; i < count; i++) {

@@ -15,7 +15,7 @@
 
 /* Removes from FILE, in place, the lines of the keys that the placement map MAP_TEXT hides
  * (ary_placement_is_hidden). FILE has *SIZE bytes of intact lines, and ends with a Mark. Updates
- * *SIZE. CORRUPT if MAP_TEXT is no map. NO_MEMORY, or the error of a file operation. */
+ * *SIZE. CORRUPT if MAP_TEXT is not a map. NO_MEMORY, or the error of a file operation. */
 ARY_MUST_CHECK enum ary_status ary_backup_foreign_keys_drop(struct ary_file *file, uint64_t *size,
 							    struct ary_bytes map_text,
 							    struct ary_error *err);

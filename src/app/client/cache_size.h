@@ -7,8 +7,8 @@
 
 #include "app/transfer/endpoint.h"
 
-/* Returns the --cache-bytes of SERVER. Returns 0 if SERVER is no cache, or does not tell: it may be
- * too old, or the token may not read /stats. */
+/* Returns the --cache-bytes of SERVER. Returns 0 if SERVER is not a cache, or does not tell: it may
+ * be too old, or the token may not read /stats. */
 uint64_t ary_cache_size_get(struct ary_endpoint *server);
 
 #endif

@@ -374,7 +374,7 @@ enum ary_exit ary_cmd_cluster(const struct ary_config *config)
 			return change_membership(config);
 	}
 	return ary_complain(ARY_EXIT_USAGE,
-			    "cluster knows add, remove, replace, lead and recover, not '%s'", word);
+			    "cluster takes add, remove, replace, lead or recover, not '%s'", word);
 }
 
 /* ---- The command cluster-key ---- */

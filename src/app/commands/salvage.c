@@ -178,7 +178,7 @@ enum ary_exit ary_cmd_salvage(const struct ary_config *config)
 	if (report.losses == 0)
 		return ARY_EXIT_OK;
 	return ary_complain(ARY_EXIT_MISS,
-			    "something is lost, and %s has the rest; some keys may have an older "
+			    "some data is lost, and %s has the rest; some keys may have an older "
 			    "value now, and keys that were deleted may be back",
 			    options.new_path);
 }

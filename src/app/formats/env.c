@@ -167,9 +167,10 @@ static enum ary_status refuse_line(struct ary_bytes text, struct ary_error *err)
 	struct ary_bytes line = ary_bytes_cut(text, '\n', &text);
 
 	if (memchr(line.data, '=', line.size) != NULL)
-		return ary_fail(err, ARY_CORRUPT,
-				"the text before = is no name; use only ASCII letters, digits, "
-				"'_', '.' and '-'");
+		return ary_fail(
+			err, ARY_CORRUPT,
+			"the text before = is not a valid name; use only ASCII letters, digits, "
+			"'_', '.' and '-'");
 	return ary_fail(err, ARY_CORRUPT,
 			"the line is not NAME=VALUE; begin a comment with #, and put a value of "
 			"several lines in quotes");

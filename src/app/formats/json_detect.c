@@ -81,7 +81,7 @@ static unsigned find_trait(struct ary_json_stream *stream)
 	return OTHER;
 }
 
-/* Consumes the current item, and returns its traits. 0: it is no object, or has no fields. */
+/* Consumes the current item, and returns its traits. 0: it is not an object, or has no fields. */
 static unsigned scan_record(struct ary_json_stream *stream)
 {
 	unsigned traits = 0;

@@ -71,7 +71,7 @@ static void send_spool(struct importing *importing, size_t i)
 		 report.error.text,
 		 report.error.status == ARY_UNCERTAIN
 			 ? "may have applied its lines or may still do so"
-			 : "has not got all its lines");
+			 : "did not receive all its lines");
 }
 
 static enum ary_status end_round(struct importing *importing, struct ary_error *err)

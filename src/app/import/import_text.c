@@ -133,7 +133,7 @@ enum ary_status ary_import_text_read(struct ary_import_text *text, void *out, si
 	if (status != ARY_OK)
 		return status;
 	if (*got_out == 0 && text->depth > 0)
-		return ary_fail(err, ARY_CORRUPT, "the array has no end");
+		return ary_fail(err, ARY_CORRUPT, "the array lacks its closing bracket");
 	if (*got_out > 0 && (text->is_array || !text->is_known))
 		unwrap(text, out, *got_out);
 	return ARY_OK;

@@ -45,7 +45,8 @@ static enum ary_status check_url(const char *url, bool *is_local, struct ary_err
 		return fail_memory(err);
 	if (curl_url_set(parts, CURLUPART_URL, url, 0) != CURLUE_OK ||
 	    curl_url_get(parts, CURLUPART_HOST, &host, 0) != CURLUE_OK)
-		status = ary_fail(err, ARY_INVALID, "the address of the JWK set is no valid URL");
+		status =
+			ary_fail(err, ARY_INVALID, "the address of the JWK set is not a valid URL");
 	else if (curl_url_get(parts, CURLUPART_USER, &user, 0) == CURLUE_OK)
 		status = ary_fail(err, ARY_INVALID,
 				  "the URL of a JWK set is shown in logs, so it cannot have a user "

@@ -147,7 +147,8 @@ static bool has_just_given(const struct ary_move *move, const struct ary_shard_c
 }
 
 /* Makes the target the owner. Sets `source` unless it has been the owner for longer. A route to the
- * target is no interrupted move by itself: the prefix may have moved on, and the route be stale. */
+ * target is not an interrupted move by itself: the prefix may have moved on, and the route be
+ * stale. */
 static enum ary_status transfer(struct ary_move *move)
 {
 	enum ary_status status = ary_move_follow(move);

@@ -27,7 +27,7 @@ struct ary_move {
 	struct ary_shard_client *path[ARY_MOVE_PATH_MAX];
 	struct ary_shard_client hops[ARY_MOVE_PATH_MAX];
 	size_t count;
-	/* the shard of `path` that the last one names as the owner; NULL: the path is no loop */
+	/* the shard of `path` that the last one names as the owner; NULL: the path is not a loop */
 	const struct ary_shard_client *named_again;
 	struct ary_shard_client *source; /* the shard of `path` that gives the prefix away */
 	uint64_t number;

@@ -26,7 +26,7 @@ ARY_MUST_CHECK enum ary_exit ary_complain(enum ary_exit code, const char *format
  * control a terminal are shown as \xNN. Returns ARY_EXIT_MISS. */
 enum ary_exit ary_console_miss(const char *what, struct ary_bytes key);
 
-/* As ary_console_miss, for a key that is no miss. */
+/* As ary_console_miss, for a key that is not a miss. */
 void ary_console_name(const char *what, struct ary_bytes key);
 
 /* Writes KEY to standard output for people: bytes that could control a terminal become \xNN. */

@@ -168,7 +168,8 @@ static enum ary_status pin_remote(struct ary_connection *remote, struct ary_rest
 		       ary_holder_exists(key, &value);
 	lock->if_seq = is_held ? NO_KEY_SEQ : ary_transfer_etag(transfer);
 	return lock->if_seq != 0 ? ARY_OK
-				 : ary_fail(err, ARY_CORRUPT, "the response has no ETag of ours");
+				 : ary_fail(err, ARY_CORRUPT,
+					    "the response's ETag is missing, or is not a revision");
 }
 
 enum ary_exit ary_restore_locks_pin(struct ary_restore_locks *locks,

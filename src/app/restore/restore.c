@@ -171,7 +171,8 @@ static enum ary_exit restore_any(const struct ary_config *config,
 				    err.text);
 	if (config->argument_count > 1 && status != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE,
-				    "%s has no " ARY_BACKUP_MANIFEST ", so it is no backup of all "
+				    "%s has no " ARY_BACKUP_MANIFEST
+				    ", so it is not a backup of all "
 				    "shards; restore it with --server or --dir",
 				    config->arguments[0]);
 	if (status == ARY_OK && !ary_backup_series_ends_with(config, folder, &manifest))

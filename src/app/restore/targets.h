@@ -29,8 +29,8 @@ struct ary_restore_target {
 
 /* Fills OUT, which is zeroed, with a target for each shard of MANIFEST. CONFIG's arguments after
  * the first are [OLD=]URLS. A password among them replaces CONFIG's `token`, so that it serves for
- * all shards. Prints errors, but a MISSING shard is no error. The caller frees the `urls` in any
- * case. */
+ * all shards. Prints errors, but a MISSING shard is not an error. The caller frees the `urls` in
+ * any case. */
 enum ary_exit ary_restore_targets_find(struct ary_config *config,
 				       const struct ary_backup_manifest *manifest,
 				       struct ary_restore_target *out);

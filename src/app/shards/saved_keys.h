@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The file with the keys that a shard is about to lose. It has only Set and Part lines, as an
- * export of a prefix has. So an import of it deletes nothing, and is no restore.
+ * export of a prefix has. So an import of it deletes nothing, and is not a restore.
  *
  * The file gets its name when its first lines are durable, and only grows after that.
  *

@@ -172,7 +172,7 @@ static void print_line(uint64_t id, const struct search *search)
 
 /* ---- After a change of members ---- */
 
-/* Sets *ID_OUT to the shard ID of the cluster at URLS, or to 0 if it is no shard. */
+/* Sets *ID_OUT to the shard ID of the cluster at URLS, or to 0 if it is not a shard. */
 static enum ary_status fetch_id(const struct ary_endpoint *server, const char *urls,
 				uint64_t *id_out, struct ary_error *err)
 {

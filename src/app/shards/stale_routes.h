@@ -20,7 +20,7 @@ struct ary_member_change {
 };
 
 /* Prints the line for the members after CHANGE. STATE is the reply of SERVER to CHANGE. Prints
- * nothing if the cluster is no shard. */
+ * nothing if the cluster is not a shard. */
 void ary_stale_routes_advise(const struct ary_endpoint *server,
 			     const struct ary_cluster_state *state,
 			     const struct ary_member_change *change);

@@ -25,8 +25,8 @@ enum ary_memory_use {
 	ARY_MEMORY_USES
 };
 
-/* The size of the index at which new keys are refused. LIMIT_BYTES of 0 is no limit; this function
- * and ary_budgets_cap then return UINT64_MAX. */
+/* The size of the index at which new keys are refused. LIMIT_BYTES of 0 means no limit; this
+ * function and ary_budgets_cap then return UINT64_MAX. */
 uint64_t ary_budgets_keys_bytes(uint64_t limit_bytes);
 
 /* How much further the index may grow for TTLs, locks and the placement map. */

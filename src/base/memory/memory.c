@@ -8,7 +8,7 @@
 static _Atomic uint64_t limit;
 static _Atomic uint64_t resident_max;
 static _Atomic unsigned uncapped_uses;
-/* Inverted, so that the initial 0 is no cap. */
+/* Inverted, so that the initial 0 means no cap. */
 static _Atomic uint64_t inverted_caps[ARY_MEMORY_USES];
 static _Atomic uint64_t inverted_default_caps[ARY_MEMORY_USES];
 

@@ -158,7 +158,7 @@ static enum ary_status do_step(struct ary_raft *raft, struct ary_raft_step *step
 		return ary_fail(err, ARY_DIVERGED, ARY_RAFT_DIVERGED_TEXT);
 	if (code != 0)
 		return ary_fail(err, code == RAFT_NOMEM ? ARY_NO_MEMORY : ARY_CORRUPT,
-				"libraft cannot go on: %s", raft_strerror(code));
+				"libraft has failed: %s", raft_strerror(code));
 	if (step->log != NULL)
 		ary_trail_fill(&raft->lib.trail, step->log, &raft->indexes, raft->trail_max);
 	/* The term and the vote must be durable before any message of that term is sent. */

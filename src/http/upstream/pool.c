@@ -10,7 +10,8 @@
 struct ary_pool_socket {
 	struct ary_upstream_socket polled; /* must be first */
 	LIST_ENTRY(ary_pool_socket) link;  /* in `by_port` or `connecting`, while `is_listed` */
-	/* False for a closed socket, and for one that is no connection, such as the resolver's. */
+	/* False for a closed socket, and for one that is not a connection, such as the
+	 * resolver's. */
 	bool is_listed;
 	uint16_t port;
 	bool is_unbounded; /* a new connection, whose buffers have no bounds yet */

@@ -261,7 +261,7 @@ void ary_tls_connection_reason(const struct ary_tls_connection *connection,
 		snprintf(out, ARY_TLS_REASON_BYTES, "%.*s", (int)words.size,
 			 (const char *)words.data);
 	} else if (connection->refusal == GNUTLS_E_FATAL_ALERT_RECEIVED) {
-		snprintf(out, ARY_TLS_REASON_BYTES, "the client gives up: %s",
+		snprintf(out, ARY_TLS_REASON_BYTES, "the client sent an alert: %s",
 			 gnutls_alert_get_name(gnutls_alert_get(connection->session)));
 	} else {
 		snprintf(out, ARY_TLS_REASON_BYTES, "%s", gnutls_strerror(connection->refusal));

@@ -25,7 +25,7 @@ enum ary_status ary_archive_check_lines(struct ary_file *file, const atomic_bool
 			break;
 		status = ary_record_decode(line.bytes, &scratch, &record, err);
 		if (status == ARY_OK && record.seq <= report->seq_last && record.op != ARY_OP_SEAL)
-			status = ary_fail(err, ARY_CORRUPT, "the seqs do not rise");
+			status = ary_fail(err, ARY_CORRUPT, "the revisions do not increase");
 		if (status != ARY_OK)
 			break;
 		report->seq_last = record.seq;

@@ -11,7 +11,7 @@
  * - Writes never take the directory, without its history, beyond 1.5 times the size plus 64 MiB.
  * - A waiting write gets NO_SPACE only if nothing could be freed for `stall_ms`.
  *
- * All functions do nothing in a store that is no cache.
+ * All functions do nothing in a store that is not a cache.
  * Threads: any for ary_cache_note_read and ary_cache_stats. The thread that opens or closes the
  * store calls the others. */
 #ifndef ARY_STORE_CACHE_CACHE_H

@@ -41,7 +41,7 @@ static enum ary_status create_marker(struct ary_store *store, struct ary_error *
 	char line[ARY_SMALL_FILE_BYTES_MAX];
 	if (!store->options.becomes_cache && (ary_store_has_keys(store) || has_history(store)))
 		return ary_fail(err, ARY_INVALID,
-				"the store has keys or history and is no cache, and "
+				"the store has keys or history and is not a cache, and "
 				"--cache-bytes would drop them; remove that option, or add "
 				"--become-cache once");
 	return ary_small_file_replace(store->root, ARY_FILENAME_CACHE_MARKER, line,

@@ -10,7 +10,7 @@
 #include "store/store.h"
 
 /* Creates or removes CACHE durably, as the options of STORE say. Call this after recovery, and
- * before the first write. INVALID: the store has data and is no cache; no file was changed. Also
+ * before the first write. INVALID: the store has data and is not a cache; no file was changed. Also
  * fails with the errors of the disk. */
 ARY_MUST_CHECK enum ary_status ary_marker_update(struct ary_store *store, struct ary_error *err);
 

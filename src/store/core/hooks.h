@@ -40,8 +40,8 @@ ARY_MUST_CHECK enum ary_status ary_raft_log_put_mark(struct ary_store *store,
 						     struct ary_error *err);
 
 /* Persists the Raft commit index in a Mark record. The next open then treats all records that are
- * now applied to the in-memory index as committed. A full disk is no error: the node may then have
- * to learn the commit index again. */
+ * now applied to the in-memory index as committed. A full disk is not an error: the node may then
+ * have to learn the commit index again. */
 ARY_MUST_CHECK enum ary_status ary_raft_log_persist_commit(struct ary_store *store,
 							   struct ary_error *err);
 

@@ -183,7 +183,7 @@ static enum ary_status decode(struct ary_log_cursor *cursor, const struct ary_li
 		status =
 			ary_record_decode_head(line->bytes, &cursor->scratch, &cursor->record, err);
 	else
-		ary_fail(err, status, "the line has no end");
+		ary_fail(err, status, "the line lacks its newline");
 	if (status == ARY_OK)
 		return ARY_OK;
 	return ary_error_wrap(err, status, "%s: damaged at offset %" PRIu64, cursor->name,

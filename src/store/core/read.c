@@ -320,7 +320,7 @@ static enum ary_status read_part(struct ary_value *value, uint64_t number, bool 
 			? value->part_source->read_part(value, number, &record, err)
 			: read_current_part(value, number, may_block, target, &record, err);
 	if (status == ARY_OK && !is_part(value, &record, number))
-		status = ary_fail(err, ARY_CORRUPT, "the line is not the part that it should be");
+		status = ary_fail(err, ARY_CORRUPT, "the line is not the expected part");
 	if (status != ARY_OK)
 		return ary_error_wrap(err, status, "part %" PRIu64 " of seq %" PRIu64, number,
 				      value->seq);

@@ -254,7 +254,7 @@ struct ary_store {
 	struct ary_history_worker *history;	 /* defined in store/history */
 	struct ary_scrubber *scrubber;		 /* defined in store/recovery */
 	struct ary_compactor *compactor;	 /* store/compaction */
-	struct ary_cache *cache;		 /* store/cache; NULL: the store is no cache */
+	struct ary_cache *cache;		 /* store/cache; NULL: the store is not a cache */
 	struct ary_updater *updater;		 /* store/update */
 	struct ary_watchdog *watchdog;		 /* store/watchdog */
 

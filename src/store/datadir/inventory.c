@@ -57,7 +57,7 @@ struct first_line {
 	struct ary_inventory_merge merge;
 };
 
-/* Decodes LINE, the first line of segment NUMBER. A damaged line is no error here: the segment
+/* Decodes LINE, the first line of segment NUMBER. A damaged line is not an error here: the segment
  * counts as not merged, and the log reader reports the damage later. */
 static enum ary_status decode_first_line(uint64_t number, struct ary_bytes line,
 					 struct first_line *out, struct ary_error *err)

@@ -58,7 +58,7 @@ struct ary_inventory {
 ARY_MUST_CHECK enum ary_status ary_inventory_load(struct ary_dir *dir, struct ary_inventory *out,
 						  struct ary_error *err);
 
-/* Like ary_inventory_load, but a missing segment is no error. */
+/* Like ary_inventory_load, but a missing segment is not an error. */
 ARY_MUST_CHECK enum ary_status ary_inventory_load_unchecked(struct ary_dir *dir,
 							    struct ary_inventory *out,
 							    struct ary_error *err);

@@ -38,7 +38,7 @@ static enum ary_status read_number(struct ary_bytes line, const char *name, uint
 	if (ary_small_file_find(line, name, &value) && ary_parse_u64(value, out) && *out >= min &&
 	    *out <= ARY_SEQ_MAX)
 		return ARY_OK;
-	return ary_fail(err, ARY_CORRUPT, "%s is missing, or not such a number", name);
+	return ary_fail(err, ARY_CORRUPT, "%s is missing, or is not a valid number", name);
 }
 
 /* ---- NODE ---- */

@@ -172,7 +172,8 @@ static enum ary_status check_later_line(struct ary_validator *validator,
 	case ARY_OP_LOG:
 	case ARY_OP_BASE:
 	case ARY_OP_MERGE:
-		return ary_validator_fail(validator, line, "a first line in the middle", err);
+		return ary_validator_fail(validator, line,
+					  "a segment's first line stands in its middle", err);
 	case ARY_OP_UNKNOWN:
 		return fail_unknown(validator, line, err);
 	}
@@ -305,9 +306,9 @@ static enum ary_status note_part(struct ary_validator_parts *parts,
 		return ary_validator_fail(validator, line, "a part after the Set that names it",
 					  err);
 	if (upload->sizes[record->part] > 0)
-		return ary_validator_fail(validator, line, "the same part twice", err);
+		return ary_validator_fail(validator, line, "a Part line is repeated", err);
 	if (size == 0)
-		return ary_validator_fail(validator, line, "a part without bytes", err);
+		return ary_validator_fail(validator, line, "a Part line is empty", err);
 	upload->sizes[record->part] = (uint32_t)size;
 	if (upload->count <= record->part)
 		upload->count = record->part + 1;
@@ -374,10 +375,11 @@ static enum ary_status note_large(struct ary_validator_parts *parts,
 	if (upload == NULL)
 		return fail_memory(err);
 	if (upload->is_complete)
-		return ary_validator_fail(validator, line, "its parts are another value's", err);
+		return ary_validator_fail(validator, line,
+					  "the Set names the parts of another value", err);
 	if (upload->count > large->count)
-		return ary_validator_fail(validator, line, "there are more parts than it names",
-					  err);
+		return ary_validator_fail(validator, line,
+					  "the value has more parts than its Set names", err);
 	uint64_t part = first_missing(parts, upload, large);
 	complete_upload(upload);
 	return part == large->count ? ARY_OK : add_suspect(parts, validator, line, part, err);

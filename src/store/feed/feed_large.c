@@ -49,7 +49,7 @@ enum ary_status ary_feed_large_read_part(struct ary_feed_large *large, bool may_
 	if (status == ARY_OK &&
 	    (record->op != ARY_OP_PART || record->upload != large->large.upload ||
 	     record->part != large->part))
-		status = ary_fail(err, ARY_CORRUPT, "the line is not the part that it should be");
+		status = ary_fail(err, ARY_CORRUPT, "the line is not the expected part");
 	if (status != ARY_OK)
 		status = ary_error_wrap(err, status, "%" PRIu64 ".log, offset %" PRIu64,
 					ary_segment_number(segment), location.offset);

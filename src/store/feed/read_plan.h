@@ -3,8 +3,8 @@
  * log. As in a database's bitmap scan, the entries of an index range scan are put into the order of
  * the log, and neighbouring lines are read together.
  *
- * A plan is no snapshot, and pins nothing. It has each value that stays current while the plan is
- * built. A compaction may move the values afterwards.
+ * A plan is not a snapshot, and pins nothing. It has each value that stays current while the plan
+ * is built. A compaction may move the values afterwards.
  *
  * Threads: one at a time for each plan.
  * Memory: 24 bytes a key, from a budget that all plans of the process share. A plan leaves as much
@@ -40,7 +40,7 @@ struct ary_read_plan_query {
 
 enum ary_read_plan_state { ARY_READ_PLAN_NONE, ARY_READ_PLAN_BUILDING, ARY_READ_PLAN_READY };
 
-/* All zero is no plan. */
+/* All zero means no plan. */
 struct ary_read_plan {
 	enum ary_read_plan_state state;
 	uint64_t cost_bytes;

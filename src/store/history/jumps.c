@@ -71,7 +71,7 @@ static enum ary_status is_migration_gap(struct ary_history_files *files, uint64_
 		       (value.seq == seq && list.all[i].state != ARY_PLACEMENT_UNKNOWN);
 	ary_placement_map_free(&list);
 	ary_value_release(&value);
-	/* A value that does not parse as a placement map (CORRUPT) is no error. In a restored
+	/* A value that does not parse as a placement map (CORRUPT) is not an error. In a restored
 	 * store, the key ARY_PLACEMENT_KEY may hold other data. */
 	return status == ARY_CORRUPT ? ARY_OK : status;
 }

@@ -166,7 +166,7 @@ static enum ary_status search_file(struct search *search, size_t file, struct ar
 							err);
 	}
 	unpin(search->files, file, &search->key_index);
-	/* FORGOTTEN means a damaged archive file. That is no error here, because the history
+	/* FORGOTTEN means a damaged archive file. That is not an error here, because the history
 	 * horizon has been raised past that file. */
 	return status == ARY_FORGOTTEN ? ARY_OK : status;
 }

@@ -339,7 +339,7 @@ static enum ary_status read_line(const struct ary_history_source *file,
 		}
 		out->size += got;
 		if (out->size < size || size > ARY_RECORD_LINE_BYTES_MAX)
-			return ary_fail(err, ARY_CORRUPT, "the line has no end");
+			return ary_fail(err, ARY_CORRUPT, "the line lacks its newline");
 	}
 }
 

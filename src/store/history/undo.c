@@ -253,7 +253,7 @@ static bool exists(uint64_t expires_ms, uint64_t time_ms)
  * keys. */
 static bool is_foreign(const struct ary_history_changes *changes, struct ary_bytes key)
 {
-	/* The restore flag is no data, in any store. */
+	/* The restore flag is not data, in any store. */
 	if (ary_restoring_is_key(key))
 		return atomic_load(&changes->store->is_restoring);
 	return changes->placements != NULL &&

@@ -473,7 +473,7 @@ static bool check_incomplete(struct ary_importer *importer)
 	struct ary_error err;
 	if (line == 0)
 		return true;
-	(void)ary_fail(&err, ARY_CORRUPT, "the parts of its value have not all come before it");
+	(void)ary_fail(&err, ARY_CORRUPT, "the Set precedes some of its Part lines");
 	ary_importer_fail(importer, line, err.status, &err);
 	return false;
 }

@@ -189,7 +189,7 @@ static enum ary_status apply_part(struct ary_importer *importer, const struct ar
 {
 	struct ary_importer_value *value = find(importer, part->upload);
 	if (part->value.size == 0)
-		return ary_fail(err, ARY_CORRUPT, "a part without bytes");
+		return ary_fail(err, ARY_CORRUPT, "a Part line is empty");
 	if (value != NULL && !is_next_part(value, part)) {
 		discard(importer, value);
 		value = NULL;
@@ -213,7 +213,7 @@ static enum ary_status apply_parts_set(struct ary_importer *importer, const stru
 {
 	struct ary_importer_value *value = find(importer, set->large.upload);
 	if (value == NULL || value->parts != set->large.count || value->size != set->large.size)
-		return ary_fail(err, ARY_NOT_FOUND, "its parts have not all come before it");
+		return ary_fail(err, ARY_NOT_FOUND, "the Set precedes some of its Part lines");
 	importer->loose_bytes -= value->size;
 	enum ary_status status = finish(importer, value, set, set_out, err);
 	discard(importer, value);

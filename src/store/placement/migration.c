@@ -190,7 +190,7 @@ static enum ary_status step_take_over(const struct step *step)
 {
 	if ((!is_at(step, ARY_PLACEMENT_COPYING) && !is_at(step, ARY_PLACEMENT_AWAY)) ||
 	    step->exact->copied != step->wanted->copied)
-		return refuse(step, "has another move, or the copy is another one");
+		return refuse(step, "belongs to another move, or to another copy");
 	return ARY_OK;
 }
 

@@ -155,7 +155,7 @@ static enum ary_status load_parts(struct recovery *recovery, const struct ary_sc
 	/* A Set from SNAPSHOT may own this upload. The log reader did not see that Set. */
 	if (upload != NULL && !is_part && upload->large.count > 0)
 		return ary_validator_fail(&recovery->reader.validator, line,
-					  "its parts are another value's", err);
+					  "the Set names the parts of another value", err);
 	if (upload == NULL || (is_part && ary_parts_reserve(upload, record->part) != ARY_OK))
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for the parts of a value");
 	if (is_part) {

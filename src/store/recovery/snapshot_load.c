@@ -106,7 +106,7 @@ static enum ary_status read_footer(struct validation *work)
 		return fail(work, "its head is damaged, or of another version of the program");
 	if (head->keys_bytes > bytes || head->footer_bytes > bytes ||
 	    bytes != sizeof(*head) + head->keys_bytes + head->footer_bytes)
-		return fail(work, "its size is not what it says");
+		return fail(work, "its size differs from the recorded size");
 	snapshot->footer = ary_try_alloc((size_t)head->footer_bytes);
 	if (snapshot->footer == NULL)
 		return ary_fail(work->err, ARY_NO_MEMORY, "no memory for it");

@@ -70,7 +70,7 @@ static enum ary_status open_old(struct salvage *salvage, struct ary_error *err)
 		return status;
 	copy->dir = salvage->from.dir;
 	status = ary_watermark_check_read(salvage->from.root, &copy->watermark, err);
-	/* An unreadable WATERMARK is no error: it only helps to find out what is missing. */
+	/* An unreadable WATERMARK is not an error: it only helps to find out what is missing. */
 	if (status == ARY_OK || status == ARY_IO)
 		status = ary_inventory_load_lenient(salvage->from.dir, &copy->inventory, err);
 	return status;

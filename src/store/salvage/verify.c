@@ -144,7 +144,7 @@ static enum ary_status check_alone(struct verify *verify, struct ary_error *err)
 			verify->options->path);
 }
 
-/* An unreadable NODE is no damage of the records, so it does not end the verification. */
+/* An unreadable NODE is not damage of the records, so it does not end the verification. */
 static enum ary_status check_whole(const struct verify *verify, struct ary_error *err)
 {
 	struct ary_node node;

@@ -62,7 +62,7 @@ uint64_t ary_space_mergeable_bytes(const struct ary_store *store);
 void ary_space_claim(struct ary_store *store, uint64_t bytes, uint64_t gain_bytes);
 void ary_space_end_claim(struct ary_store *store);
 
-/* Notes that a merge drops STALE_BYTES, of which OMITTED_BYTES are no history, such as the values
+/* Notes that a merge drops STALE_BYTES, of which OMITTED_BYTES are not history, such as the values
  * of excepted keys. */
 void ary_space_note_omitted(struct ary_store *store, uint64_t stale_bytes, uint64_t omitted_bytes);
 

@@ -94,7 +94,7 @@ refused changed 'changed, line 1: the checksum does not match'
 head -c 100 gzip >part
 refused part 'cut off'
 sed '$d' array >part
-refused part 'the array has no end'
+refused part 'the array lacks its closing bracket'
 printf 'id,name\r\na,1\r\n' >table
 refused table 'line 1: .*--format csv'
 echo '[{"cmd":"Check","key":"k","if_seq":0}]' >checked

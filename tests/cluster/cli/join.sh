@@ -41,7 +41,7 @@ start_node 2
 check "it waits" wait_for grep -q "address=$host:7073" "$work/log2"
 expect 0 set --dir "$work/store2" own 1
 start_node 3
-check "it says that it would lose data" wait_for grep -q 'has got data since' "$work/log2"
+check "it says that it would lose data" wait_for grep -q 'has received data since' "$work/log2"
 await_end 2 3
 expect 0 get --dir "$work/store2" own
 printed 1

@@ -161,10 +161,10 @@ TEST(each_check_is_named)
 		{"{\"alg\":\"HS256\",\"crit\":[]}", CLAIMS, "crit"},
 		{"{\"alg\":\"HS256\",\"kid\":1}", CLAIMS, "kid"},
 		{"{\"alg\":\"none\",\"alg\":\"HS256\"}", CLAIMS, "header repeats"},
-		{"[]", CLAIMS, "header is no JSON object"},
+		{"[]", CLAIMS, "header is not a JSON object"},
 		{"", CLAIMS, "no header"},
 		{JWT_HS256, "", "no payload"},
-		{JWT_HS256, CLAIMS "x", "payload is no JSON object"},
+		{JWT_HS256, CLAIMS "x", "payload is not a JSON object"},
 		{JWT_HS256, "{" JWT_FROM_APP "," ANN ",\"s\\u0075b\":\"b\"}", "payload repeats"},
 		{JWT_HS256, "{\"aud\":\"" JWT_AUDIENCE "\"," ANN "}", "iss"},
 		{JWT_HS256, "{\"iss\":\"https://id.example\"," ANN "}", "iss"},
@@ -207,7 +207,7 @@ TEST(times_and_sizes_are_checked_at_their_edges)
 	expect(tokens, jwt_with("\"sub\":\"a\""), "exp is missing");
 	expect(tokens, jwt_with(ANN ",\"nbf\":%d", NOW_S + 60), NULL);
 	expect(tokens, jwt_with(ANN ",\"nbf\":%d", NOW_S + 61), "not valid yet");
-	expect(tokens, jwt_with(ANN ",\"nbf\":null"), "nbf is no number");
+	expect(tokens, jwt_with(ANN ",\"nbf\":null"), "nbf is not a number");
 	expect(tokens, jwt_with(JWT_FAR_EXP ",\"sub\":\"%0255d\"", 0), NULL);
 	expect(tokens, jwt_with(JWT_FAR_EXP ",\"sub\":\"%0256d\"", 0), "sub must be");
 	expect(tokens, jwt_for(""), "sub must be");

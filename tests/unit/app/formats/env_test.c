@@ -100,8 +100,8 @@ TEST(what_dotenv_drops_or_guesses_is_refused_with_its_line)
 	expect_refused("A='\r\n'\r\nB=\"\\n\"\n\nsecret", 5, "not NAME=VALUE");
 	expect_refused("A:\n  B: secret", 1, "not NAME=VALUE");
 	expect_refused("A=\n'secret'", 2, "not NAME=VALUE");
-	expect_refused("set A=secret", 1, "no name");
-	expect_refused("=secret", 1, "no name");
+	expect_refused("set A=secret", 1, "not a valid name");
+	expect_refused("=secret", 1, "not a valid name");
 	expect_refused("A=secret#1", 1, "at its #");
 	expect_refused("A=#secret", 1, "at its #");
 	expect_refused("A='secret", 1, "not closed");

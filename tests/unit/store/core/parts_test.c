@@ -120,7 +120,7 @@ TEST(record_reusing_an_upload_from_the_hint_file_fails_the_open)
 		 {"1.log", "seq 99: a part after the Set that names it", NULL}},
 		{"\"Set\",\"key\":\"b\",\"parts\":{",
 		 ",\"count\":5,\"part_bytes\":100,\"size\":500}",
-		 {"1.log", "seq 99: its parts are another value's", NULL}},
+		 {"1.log", "seq 99: the Set names the parts of another value", NULL}},
 	};
 	struct store_test *test = *state;
 
