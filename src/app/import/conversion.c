@@ -14,6 +14,13 @@
 
 enum { READ_BYTES = 64 * 1024, SHOWN_KEY_BYTES = 60, WHERE_BYTES = 96 };
 
+/* An item of a file's `large_sets`. Its key follows it. */
+struct large_set {
+	uint64_t number; /* as `sets` counts */
+	uint64_t upload;
+	size_t key_bytes;
+};
+
 struct ary_conversion {
 	struct ary_import_files *files;
 	struct ary_import_file *file;
@@ -36,6 +43,7 @@ struct ary_conversion {
 	uint64_t value_bytes;
 	uint64_t sets; /* counted through all files */
 	uint32_t keys_crc;
+	struct ary_bytes large_sets; /* the rest of the file's; empty in the first pass */
 };
 
 /* ---- The reader's input ---- */
@@ -206,15 +214,43 @@ static enum ary_status note_key(struct ary_conversion *conversion, struct ary_by
 	return ARY_OK;
 }
 
-/* Whether a later Set replaces SET. The Parts of a large value were sent already, and the store
- * holds memory for them until it gets their Set. */
-static bool is_replaced(struct ary_conversion *conversion, const struct ary_change *set)
+/* The first pass: notes the key of SET for its Parts, which precede it and have no key. */
+static enum ary_status note_large_set(struct ary_conversion *conversion,
+				      const struct ary_change *set, struct ary_error *err)
+{
+	const struct large_set item = {conversion->sets, set->large.upload, set->key.size};
+	struct ary_buf *all = &conversion->file->large_sets;
+
+	if (!ary_buf_append(all, (struct ary_bytes){(const uint8_t *)&item, sizeof(item)}) ||
+	    !ary_buf_append(all, set->key))
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for so many keys; split the file");
+	return ARY_OK;
+}
+
+/* Whether KEY has a Set after the one with NUMBER. Always false in the first pass. */
+static bool is_replaced(struct ary_conversion *conversion, struct ary_bytes key, uint64_t number)
 {
 	struct ary_entry last;
 
-	return conversion->checker == NULL && (set->large.count == 0 || set->has_if_seq) &&
-	       ary_index_get(conversion->files->keys, set->key, &last) &&
-	       last.seq > conversion->sets;
+	return conversion->checker == NULL && ary_index_get(conversion->files->keys, key, &last) &&
+	       last.seq > number;
+}
+
+/* Whether PART belongs to the next large Set, and that Set will be left out. */
+static bool is_part_replaced(struct ary_conversion *conversion, const struct ary_change *part)
+{
+	struct ary_bytes *rest = &conversion->large_sets;
+	struct large_set item;
+
+	for (; rest->size > 0; *rest = ary_bytes_skip(*rest, sizeof(item) + item.key_bytes)) {
+		memcpy(&item, rest->data, sizeof(item));
+		const struct ary_bytes key = {rest->data + sizeof(item), item.key_bytes};
+
+		if (item.number > conversion->sets)
+			return item.upload == part->upload &&
+			       is_replaced(conversion, key, item.number);
+	}
+	return false;
 }
 
 static enum ary_status put_set(struct ary_conversion *conversion, const struct ary_change *change,
@@ -233,9 +269,14 @@ static enum ary_status put_set(struct ary_conversion *conversion, const struct a
 	conversion->sets++;
 	conversion->keys_crc =
 		ary_crc32c_more(conversion->keys_crc + 1, set.key.data, set.key.size);
-	if (is_replaced(conversion, &set))
+	/* The store holds memory for Parts until it gets their Set. So a large Set is left out only
+	 * where it would prevent the later one, and then its Parts are left out too. */
+	if ((set.large.count == 0 || set.has_if_seq) &&
+	    is_replaced(conversion, set.key, conversion->sets))
 		return ARY_OK;
-	if (set.value.size > ARY_RECORD_PART_BYTES_MAX)
+	if (set.large.count > 0 && set.has_if_seq && conversion->checker != NULL)
+		status = note_large_set(conversion, &set, err);
+	else if (set.value.size > ARY_RECORD_PART_BYTES_MAX)
 		status = put_parts(conversion, &set, err);
 	if (status == ARY_OK)
 		status = put_line(conversion, &set, err);
@@ -263,7 +304,8 @@ static enum ary_status yield(void *context, const struct ary_change *change, str
 	struct ary_conversion *conversion = context;
 
 	if (change->op == ARY_CHANGE_PART)
-		return put_line(conversion, change, err);
+		return is_part_replaced(conversion, change) ? ARY_OK
+							    : put_line(conversion, change, err);
 	enum ary_status status = put_set(conversion, change, err);
 	if (status == ARY_OK)
 		return ARY_OK;
@@ -289,6 +331,7 @@ struct ary_conversion *ary_conversion_open(struct ary_import_files *files,
 	conversion->files = files;
 	conversion->file = file;
 	conversion->sets = file->sets_before;
+	conversion->large_sets = ary_buf_view(&file->large_sets);
 	conversion->reader = (struct ary_reader){
 		.path = file->path,
 		.key_name = files->key_name,

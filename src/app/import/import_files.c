@@ -92,6 +92,7 @@ void ary_import_files_release(struct ary_import_files *files)
 {
 	for (size_t i = 0; i < files->count; i++) {
 		ary_buf_release(&files->all[i].head);
+		ary_buf_release(&files->all[i].large_sets);
 		if (files->all[i].has_rest)
 			ary_temp_file_close(&files->all[i].rest);
 	}

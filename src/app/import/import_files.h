@@ -23,8 +23,9 @@ struct ary_import_file {
 	bool is_foreign;		 /* it does not consist of change lines */
 	const struct ary_format *format; /* NULL: the store gets the lines as they are */
 	/* From ary_conversion_check: */
-	uint64_t sets_before; /* how many Sets the formats of earlier files yield */
-	uint32_t keys_crc;    /* of its keys, in their order */
+	uint64_t sets_before;	   /* how many Sets the formats of earlier files yield */
+	uint32_t keys_crc;	   /* of its keys, in their order */
+	struct ary_buf large_sets; /* with --if-absent: its Sets that follow Parts, in order */
 };
 
 struct ary_import_files {

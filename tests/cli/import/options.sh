@@ -51,6 +51,18 @@ try_store() {
 	check "a large value is copied whole" cmp out large
 }
 
+# The store would hold memory for the Parts of a replaced value until the import ends.
+mkdir first second
+tee first/{kept,replaced,untouched} <large >/dev/null
+echo later >second/replaced
+store=--dir=overlay
+expect 0 import "$store" --if-absent --format folder first second
+equals "the Parts of the two large values that stay" "$(count '"cmd":"Part"' overlay/0.log)" 4
+expect 0 get "$store" replaced
+check "the later folder wins" cmp out second/replaced
+expect 0 get "$store" untouched
+check "a large value after a replaced one is whole" cmp out large
+
 try_store --dir=local p/
 try_store --server="$url_a" p/
 expect 3 import "$store" .env long.csv
