@@ -21,7 +21,7 @@ info:
 
     **Errors** are `application/problem+json` (RFC 9457). Their `type` is a page of this server that explains cause and
     remedy. There are two exceptions: readiness probes respond with text, and the HTTP library refuses some malformed
-    requests itself.
+    requests itself. It then sends a short HTML page, and closes the connection. A malformed request has no effect.
 
     **Compatibility**: ignore the members of a JSON response that you do not know. Later versions may add members to any
     object, also to errors and to the lines of a stream.
@@ -491,9 +491,13 @@ paths:
         The default is JSON. Without `limit`, `text/plain` lists all keys without pagination. A long list of that kind
         is streamed, without Content-Length or compression. The server aborts the stream if it cannot complete the list.
 
+        A JSON list reads each value of up to 1 MiB, to tell its `size`. A text list reads no values, nor does NDJSON
+        with `Prefer: keys-only`.
+
         **Multi-get**: `key` and `key_b64` name up to 1,000 keys. The response is one page with these keys, in the order
         of the request. A missing key is left out, a repeated key comes once, and `next` is null. Only `include` and
-        `consistency` can be added. The token needs `get` for each key, and one shard must own all keys.
+        `consistency` can be added. The token needs `get` for each key, and one shard must own all keys. The URL must
+        fit into `--max-target-bytes`.
 
         A multi-get is a snapshot: all values are of one moment. Pass each `seq` as `if_seq` of a transaction (0 for a
         missing key) to get an optimistic transaction. If the keys do not fit on one page, the response is 413.
@@ -783,7 +787,8 @@ paths:
 
         **Long polling**: with `Prefer: wait=N`, the server delays a 304 or a 404 by up to N seconds. A 304 waits until
         the value changes or the key is deleted. A 404 waits until the key exists. A 404 does not wait if the request
-        has an `If-None-Match`, because then the client knows a value that is gone.
+        has an `If-None-Match`, because then the client knows a value that is gone. If the key moves to another shard
+        meanwhile, the request is proxied, and its wait starts again.
 
         A single range of bytes gets 206. Several ranges, other units and malformed ranges are ignored, as the RFC
         allows.
@@ -916,7 +921,8 @@ paths:
         The response is 200 with a description of the lock, or 423 with the text of the current holder. The text is
         stored under the key with the suffix `.lock`, and `ttl` makes the lock expire. A key that already ends with
         `.lock` is itself the lock. Preconditions get 400 `bad-condition`. The metadata `aryavarth-lock` marks the value
-        as a lock. A PUT without `lock` that overwrites a lock keeps that mark.
+        as a lock. A PUT without `lock` that overwrites a lock keeps that mark. A `Set` in `/changes` has only the
+        metadata that it names.
 
         A JSON object with the `ID` of the holder gets 200, so a client can retry after a lost response. An equal plain
         text gets 423, because two clients may send the same text. With `renew`, the holder's text or `ID` gets 200, and
@@ -1016,7 +1022,7 @@ paths:
       description: |
         Adds `incr` to the value, which must be a signed 64-bit decimal integer. White space around the number is
         allowed. A missing or expired key counts as 0, and becomes `text/plain`. The stored value is the bare number.
-        A POST without `incr` gets 405.
+        A POST without `incr` gets 405. A value that is not such an integer gets 409 `not-a-number`.
 
         **Rate limit**: with `min` or `max`, a result outside these bounds gets 409 `out-of-range` and changes nothing.
         `ttl`, or else `--default-ttl`, applies only if the increment creates the key.
@@ -1027,7 +1033,8 @@ paths:
 
         Increments and patches of one key that wait at the same time are stored as one `Set`. Each gets its own result,
         but only the last one gets the `ETag`. A request with `If-Match`, `If-None-Match` or `ID` is always stored alone.
-        Use a precondition if you must retry safely after a lost response.
+        Use a precondition if you must retry safely after a lost response. Only requests with the same token name share
+        a `Set`.
       parameters:
         - $ref: '#/components/parameters/Incr'
         - $ref: '#/components/parameters/Min'
@@ -1081,11 +1088,13 @@ paths:
       summary: Renew the TTL of a key, or change members of a JSON value.
       description: |
         **TTL renewal**: with `ttl` and no body, the value expires that long from now. `ttl=none` removes the expiry.
-        The server writes the value again, so it gets a new ETag.
+        The server writes the value again, so it gets a new ETag. The limit of 1 MiB therefore holds here too. An
+        expired key counts as missing.
 
         **JSON merge patch** (RFC 7396): the members of the body replace those of the value, and `null` removes a
         member. Members that the patch does not name keep their order and their text. Numbers are never rounded. The
-        expiry stays, unless the request has `ttl`.
+        expiry stays, unless the request has `ttl`. The patch must be an object without repeated names. It replaces a
+        JSON value that is not an object, such as an array or a counter.
 
         The value, the patch and the result can each have 1 MiB (otherwise 413). Value and patch can be nested 64 deep.
         A PATCH is an atomic read-modify-write like an increment, and has the same rules for attributes and `ETag`.
@@ -1701,13 +1710,25 @@ paths:
         a `Mark` whenever the feed has caught up. After 15 seconds without a change it sends a heartbeat: another
         `Mark`, or an empty line.
 
+        **Expiry**: a GET responds with 404 as soon as a TTL ends. The feed may still send the key's `Set`, and then its
+        `Expire`. If somebody writes the key before that, the feed has only the new `Set`. A feed that begins after the
+        `Expire` has no line for the key.
+
+        **A node that is cut off** ends its watches with a `Mark`, unless they have `consistency=stale`. It must have
+        had no leader for 10 seconds, and for ten election timeouts. A lag of that length counts too if the node's disk
+        is full or hangs, but not on a slow link. A hung disk is noticed only after 20 seconds.
+
         A `Reset` tells the client to discard all keys that begin with `prefix`. The keys that exist follow it. The
         server sends a `Reset` if it has purged a tombstone that the client has not received (`--tombstone-seconds`), or
         if `after` is a revision of another store. All nodes of a cluster have the same revisions, so a client can
         resume on any node.
 
+        Every watch also gets a `Reset` when a cluster's revisions jump, as in a restore. So do the watches of a move's
+        target, which hides incoming keys until it owns them.
+
         **A backup or a mirror must not follow a server that has lost its disk.** So pass the store ID of your last
-        `Mark` as `store`. The server then responds with 409 instead of a `Reset`, and aborts a running watch.
+        `Mark` as `store`. The server then responds with 409 instead of a `Reset`, and aborts a running watch. Send the
+        request again after an abort. The same holds for the `Reset` of a move, at its source and its target.
 
         A value longer than 1 MiB comes in several `Part` lines, directly before the `Set` that names them in `parts`.
 
@@ -1715,7 +1736,8 @@ paths:
         `follow`, and it resumes after a lost connection. The data of each event is one line of the feed. Events omit
         values longer than 64 KiB, so GET those keys. Browsers open at most six connections to a server, so use one
         `EventSource` per page. With `Accept: text/event-stream;resync=allowed`, a resume may begin with a `Reset` if
-        that is far cheaper for the server, even with `store`.
+        that is far cheaper for the server, even with `store`. That is so if the missed part of the log has at least 256
+        KiB, and 100 times the size of the client's keys. A wrong `store` still gets 409.
 
         **Long polling**: with `Prefer: wait=N` and without `follow`, a response that would have only a `Mark` waits for
         the first change.
@@ -1725,10 +1747,17 @@ paths:
         key, so a key that somebody writes meanwhile stays as it is. The plan omits a key that is a lock, or was a lock
         at that time.
 
+        The `if_seq` of a missing key is 0. So that key is restored even if a client has created and deleted it
+        meanwhile.
+
+        A plan, or a page of it, ends with the `Set` lines that may need more memory: those of missing keys, of values
+        with a TTL, and of large values. Keep that order, so that the deletes make room first.
+
         **Point-in-time read**: `at` returns a `Set` for each key that existed at that time. These lines restore the
         keys on a new server. `at` and `undo` need the permission `write`. `at` accepts no other parameters than
         `prefix` and `consistency`. `undo` also accepts `limit` and `next`. During a long search, both send empty lines
-        as heartbeats. If the search then fails, the response ends without a `Mark`.
+        as heartbeats. If the search then fails, the response ends without a `Mark`. Heartbeats come about every 2
+        seconds. Both leave out the keys of other shards. Both get 410 for a time at which a restore was unfinished.
 
         `--watchers-max` limits the number of clients that read the feed. Beyond that limit, and while the server starts
         or stops, the response is 503. Beyond `--user-streams` it is 429. `EventSource` gives up after any error status,
@@ -1831,13 +1860,15 @@ paths:
         precondition. Each change can be a compare-and-swap: `if_seq` is the revision that the key must have, or 0 if
         the key must not exist. If a precondition fails, nothing is changed. The response is then 412 with the `index`
         of the change, its `key` and the current `seq`. Each key can occur once. A transaction has at most 10,000
-        changes and `--batch-bytes-max` bytes (otherwise 413 `batch-too-large`).
+        changes and `--batch-bytes-max` bytes (otherwise 413 `batch-too-large`). The array must be uncompressed UTF-8.
+        `aryavarth import` reads such an array too, but applies each change by itself.
 
         **Restore and import**: the body is JSON lines, as GET `/changes` or `aryavarth export` produce them. The server
         applies the lines in order while they arrive, not atomically. The body may have any length and may be compressed
         with gzip. An object may span several lines. A bad line gets 400 `bad-change`, with the line number in `line`.
         The lines before it stay applied, and it is safe to send the whole body again. The values get new ETags. A line
-        can have `if_seq`, too. If that precondition fails, the line changes nothing and is counted in `conflicts`.
+        can have `if_seq`, too. If that precondition fails, the line changes nothing and is counted in `conflicts`. It
+        also counts in `sets` or `removes`. The lines may be UTF-8 or UTF-16.
 
         Keys that the lines do not mention stay, except after a `Reset`. At the next `Mark`, the server deletes the keys
         under the `prefix` of the `Reset` that the body did not have. Several thousand `Reset`s can follow one another.
@@ -3270,7 +3301,8 @@ paths:
       summary: Get the web UI that shows and edits keys.
       description: |
         For browsers. The URL fragment can name a prefix or a key, encoded as in a path: `/browse#prefix=notes/` or
-        `/browse#key=notes/readme`.
+        `/browse#key=notes/readme`. It also keeps the search, the delimiter and whether values are shown:
+        `/browse#contains=host&delimiter=:&values`.
       parameters:
         - $ref: '#/components/parameters/IfMatch'
         - $ref: '#/components/parameters/IfNoneMatch'
@@ -3787,7 +3819,8 @@ components:
       required: false
       description: |
         Search: list only the keys that contain these bytes, ignoring the case of ASCII letters. The whole key is
-        searched, with its prefix. With `delimiter`, a group is listed if one of its keys matches.
+        searched, with its prefix. With `delimiter`, a group is listed if one of its keys matches. There are no
+        wildcards.
 
         A page searches a few thousand keys, and fewer if they are long. So it can be short or empty, and still have a
         `next`. A count, a multi-get and a delete refuse this parameter. A page of a shard whose version lacks it is
@@ -3803,6 +3836,7 @@ components:
         More about each key: `meta` adds content type, time and other metadata, `value` the value, `meta,value` both.
         `by` adds the writer of each key that the client may write, in a list but not in a multi-get.
         `bytes` needs `count`, and adds the size of the counted keys. A shard whose version lacks a word answers 400.
+        Old versions of a key do not count in `bytes`.
       schema:
         type: string
         pattern: '^((meta|value|by)(,(meta|value|by))*|bytes(,bytes)*)$'
@@ -3911,7 +3945,19 @@ components:
         optional, and a space may stand for the `T` or the `+`.
 
         A time before a backup was restored into the store gets 410. So does a time that a wrong clock has made
-        ambiguous. A revision inside a gap that the store has skipped gets 400.
+        ambiguous. A revision inside a gap that the store has skipped gets 400. A time is ambiguous if it matches
+        several revisions whose results differ. The problem then names these revisions.
+
+        A prefix of `--history-except` has its own `since`, which `history` of its keys shows. For an earlier time, a
+        read of such a key gets 410, unless the key is unchanged since, or `at` is the revision of a version that is
+        still stored. An undo or export within the prefix gets 410. One that spans the prefix has the other keys,
+        `partial` in its `Mark`, and the header `Aryavarth-History-Except`.
+
+        The revision of a change that was dropped in this way still works for other keys, but its time and its
+        transaction are unknown. That has two effects, which you avoid by asking for a time. First, the response is 410
+        if the change may have begun a transaction with other keys, or if the store's revisions may have jumped over it.
+        Second, a value may have expired between the stored changes before and after it. Then a read of that key gets
+        410, and an export has the value with its `expires`.
       schema:
         type: [string, integer]
       examples:
