@@ -1,8 +1,8 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
 # Incremental backup: uploads the changes since the last run to an S3 bucket, as one compressed
-# file. RECIPES.md says how to begin. The script saves the last revision and its timeline in
-# `seq` only after the upload, so the next run repeats a failed upload.
+# file. examples/backup/README.md says how to begin. The script saves the last revision and its
+# timeline in `seq` only after the upload, so the next run repeats a failed upload.
 set -eu
 server=http://127.0.0.1:8080
 bucket=https://archive.s3.eu-west-1.amazonaws.com

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: each line of shell that README.md and docs/ show does what it says there.
+# Promise: each line of shell that README.md, docs/ and examples/ show does what it says there.
 #
 # The blocks of a page are run in order (tests/lib/page.sh), in a folder with the project's
 # README.md and beside a new server. If the page names the port 8081, a second one serves there. If
@@ -9,7 +9,7 @@
 # S3 is a stand-in that checks signatures. If the page starts a server with a certificate, so is
 # this one, and the page says how to make the certificate.
 #
-# With ARYAVARTH_PAGE=docs/NAME.md, only the lines of that page are run.
+# With ARYAVARTH_PAGE=docs/use/NAME.md, only the lines of that page are run.
 # Tier: tsan
 only_page=${ARYAVARTH_PAGE-}
 # shellcheck source=tests/lib/shell.sh
@@ -109,7 +109,7 @@ PATH=$work/bin:$PATH
 export CURL_HOME PATH
 
 all=0
-for file in "$top"/README.md "$top"/docs/{,*/}*.md; do
+for file in "$top"/README.md "$top"/docs/{,*/}*.md "$top"/examples/{,*/}README.md; do
 	grep -q '^```sh$' "$file" || continue
 	page=${file#"$top/"}
 	# It starts its own servers, in tutorial.sh.

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
 # Promise: the recipes for a rate limit, sessions, a job on one host and an optimistic transaction
-# do what RECIPES.md says, also if the server is killed or loses its disk between their lines.
-# These and the recipe for a lock need no line of another recipe.
+# do what RECIPES.md and LOCKS.md say, also if the server is killed or loses its disk between their
+# lines. These and the recipe for a lock need no line of another recipe.
 # Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
@@ -32,7 +32,9 @@ lose_disk() {
 
 # block HEADING [N]: prints the first or Nth block of that recipe, for this server.
 block() {
-	recipe use/RECIPES.md "$1" sh "${2:-1}" | sed "s|127.0.0.1:8080|$address|"
+	local page=use/RECIPES.md
+	grep -qxF "## $1" "$top/docs/$page" || page=use/LOCKS.md
+	recipe "$page" "$1" sh "${2:-1}" | sed "s|127.0.0.1:8080|$address|"
 }
 
 # line HEADING N: runs line N of that recipe.
@@ -49,9 +51,10 @@ serve_at_address
 
 # ---- Each recipe is complete ----
 
-for heading in Sessions 'A rate limit' 'A lock' 'A job on one host at a time' \
+for heading in Sessions 'A rate limit' 'Acquire, renew and release' 'A job on one host at a time' \
 	'An optimistic transaction'; do
 	block "$heading" >alone
+	check "$heading: the recipe has a block" [ -s alone ]
 	check "$heading: the lines run in a new shell" sh -eu alone >said
 done
 lose_disk

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Builds requests and reads replies, as HTTP.md describes them. No I/O."""
+"""Builds requests and reads replies, as the API description has them. No I/O."""
 import base64
 import json
 import math

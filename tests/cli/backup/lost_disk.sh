@@ -424,7 +424,7 @@ serve_at_address
 start copy --listen "${copy_url#http://}" --threads 1 --dir copy
 
 recipe() {
-	block docs/use/RECIPES.md 'A mirror' sh "$1"
+	block examples/backup/README.md 'A mirror' sh "$1"
 }
 command=$(recipe 2 | sed -n 's/ &$//p')
 check "the recipe has a command" [ -n "$command" ]

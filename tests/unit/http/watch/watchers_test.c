@@ -136,7 +136,7 @@ static void check_mark(struct fixture *fixture, struct client *client, uint64_t 
 	}
 }
 
-/* Applies LINE as HTTP.md tells clients to. */
+/* Applies LINE as WATCH.md tells clients to. */
 static void apply(struct fixture *fixture, struct client *client, const char *line)
 {
 	unsigned long long seq;
