@@ -50,7 +50,7 @@ struct ary_command {
 	/* The words after the name in each usage line, each with a newline; NULL: `arguments`. */
 	const char *usage;
 	const char *help;     /* one-line summary */
-	const char *more;     /* the longer description, in sentences */
+	const char *more;     /* the longer description; a newline begins another paragraph */
 	const char *examples; /* runnable lines, each with a newline */
 	/* What the exit statuses 0 to 3 mean. Empty: the command never has the status. NULL: the
 	 * usual meaning, which for `on_miss` is "never". */

@@ -11,12 +11,12 @@ static const struct ary_command commands[] = {
 	{ .name = "serve", .bit = ARY_FOR_SERVE, .arguments = "", .run = ary_cmd_serve,
 	  .group = ARY_GROUP_SERVER,
 	  .help = "serve the store over HTTP, with a web console",
-	  .more = "The web console is at /browse, by default http://127.0.0.1:8080/browse, and the "
-	    "API reference at /docs. The server answers /livez as soon as it runs, and /readyz "
-	    "with 200 once it has read its log and serves requests. SIGTERM or SIGINT (Ctrl-C) "
-	    "starts a graceful shutdown: the server finishes its requests, fsyncs all writes, and "
-	    "exits with 0. A second signal stops it at once. For a rolling update, start the new "
-	    "server with --wait-lock, then stop the old one.",
+	  .more = "The web console is at /browse, by default http://127.0.0.1:8080/browse, and "
+	    "the API reference at /docs. The server answers /livez as soon as it runs, and "
+	    "/readyz with 200 once it has read its log and serves requests.\n"
+	    "SIGTERM or SIGINT (Ctrl-C) starts a graceful shutdown: the server finishes its "
+	    "requests, fsyncs all writes, and exits with 0. A second signal stops it at once. "
+	    "For a rolling update, start the new server with --wait-lock, then stop the old one.",
 	  .examples = "aryavarth serve --dir /srv/store --listen 8081\n"
 		      "aryavarth serve --dir /srv/store --wait-lock 60s\n"
 		      "curl -T picture.png http://127.0.0.1:8080/keys/picture\n",
@@ -30,11 +30,13 @@ static const struct ary_command commands[] = {
 	  .usage = "KEY VALUE\n"
 		   "KEY - <FILE\n",
 	  .help = "store VALUE under KEY",
-	  .more = "If VALUE is -, the value is read from standard input. Before a VALUE that "
-	    "begins with a dash and is no number, type --. The command creates the directory if "
-	    "there is none, and prints nothing. When it exits with 0, the value is on disk, unless "
-	    "--durability says otherwise. If the response of a server gets lost, the command says "
-	    "that it is unknown whether the value was stored, and does not send it again.",
+	  .more = "If VALUE is -, the value is read from standard input. Before a KEY that "
+	    "begins with a dash, type --. Also type it before a VALUE that begins with a dash "
+	    "and is not a number. The command creates the directory if there is none, and "
+	    "prints nothing.\n"
+	    "When it exits with 0, the value is on disk, unless --durability says otherwise. If "
+	    "the response of a server gets lost, the command says that it is unknown whether "
+	    "the value was stored, and does not send it again.",
 	  .examples = "aryavarth set greeting 'hello, world'\n"
 		      "aryavarth set offset -5\n"
 		      "aryavarth set picture - <picture.png\n"
@@ -51,13 +53,14 @@ static const struct ary_command commands[] = {
 	  .usage = "KEY [--at WHEN | --versions]\n"
 		   "KEY... [--json]\n",
 	  .help = "print the value of KEY, or of several keys as JSON lines",
-	  .more = "For one key, prints the bytes of the value and nothing else. On a terminal it "
-	    "adds a newline. For up to 1000 keys, or with --json, it is a multi-get: it reads all "
-	    "keys as one snapshot, and prints a JSON line for each, in their order. A missing key "
-	    "has no line, and the line of a value above 1 MiB lacks the value. Standard error "
-	    "names each such key. The lines before the last one must have less than 1 MiB. With "
-	    "--server, all keys must also fit the URL limit (the server's --max-target-bytes, 8 "
-	    "KiB by default).",
+	  .more = "For one key, prints the bytes of the value and nothing else. On a terminal "
+	    "it adds a newline.\n"
+	    "For up to 1000 keys, or with --json, it is a multi-get: it reads all keys as one "
+	    "snapshot, and prints a JSON line for each, in their order. A missing key has no "
+	    "line, and the line of a value above 1 MiB lacks the value. Standard error names "
+	    "each such key.\n"
+	    "The lines before the last one must have less than 1 MiB. With --server, all keys "
+	    "must also fit the URL limit (the server's --max-target-bytes, 8 KiB by default).",
 	  .examples = "aryavarth get greeting\n"
 		      "aryavarth get picture >picture.png\n"
 		      "aryavarth get account/1 account/2 | jq -r .value\n"
@@ -93,11 +96,12 @@ static const struct ary_command commands[] = {
 		   "--all\n",
 	  .help = "delete keys, by name or by prefix",
 	  .more = "Deletes each KEY in turn, and prints nothing. It names a missing key on "
-	    "standard error, and continues. With --prefix instead of KEY, prints 'deleted' and the "
-	    "number of keys, and exits with 0 even if there was none. A delete of several keys is "
-	    "not atomic: if it fails, run it again. If the token may write only a part of the "
-	    "prefix, that part is deleted, and the exit status is 3. 'aryavarth undo' brings "
-	    "deleted keys back.",
+	    "standard error, and continues. At a failure it stops, and names the key.\n"
+	    "With --prefix instead of KEY, prints 'deleted' and the number of keys, and exits "
+	    "with 0 even if there was none.\n"
+	    "A delete of several keys is not atomic: if it fails, run it again. If the token "
+	    "may write only a part of the prefix, that part is deleted, and the exit status is "
+	    "3. 'aryavarth undo' brings deleted keys back.",
 	  .examples = "aryavarth rm greeting picture\n"
 		      "aryavarth rm --prefix session/ --dry-run\n"
 		      "aryavarth rm --prefix session/\n",
@@ -107,18 +111,18 @@ static const struct ary_command commands[] = {
 	  .arguments_min = 1, .arguments_max = 2,
 	  .group = ARY_GROUP_KEYS,
 	  .help = "add N or 1 to the counter KEY, atomically",
-	  .more = "Prints the new number. N may be negative. A counter is a signed 64-bit decimal "
-	    "integer, and a missing key counts as 0. If the response of a server gets lost, the "
-	    "command says that the outcome is unknown, and does not send the increment again. "
-	    "--if-match makes it safe to retry.",
+	  .more = "Prints the new number. N may be negative. A counter is a signed 64-bit "
+	    "decimal integer, and a missing key counts as 0.\n"
+	    "If the response of a server gets lost, the command says that the outcome is "
+	    "unknown, and does not send the increment again. --if-match makes it safe to retry.",
 	  .examples = "aryavarth incr visits\n"
 		      "aryavarth incr stock/tea -5 --min 0\n"
 		      "aryavarth incr rate/ann --max 100 --ttl 1m || echo 'too many requests'\n",
 	  .if_missing = "Give the key of the counter: aryavarth incr KEY",
 	  .if_too_many = "incr changes one counter: aryavarth incr KEY N",
 	  .on_ok = "the counter is changed",
-	  .on_miss = "the value is no counter, the result is out of range, or the precondition of "
-	    "--if-match fails; nothing was changed" },
+	  .on_miss = "the value is not a counter, the result is out of range, or the "
+	    "precondition of --if-match fails; nothing was changed" },
 	{ .name = "expire", .bit = ARY_FOR_EXPIRE, .arguments = "KEY TIME", .run = ary_cmd_expire,
 	  .arguments_min = 2, .arguments_max = 2,
 	  .group = ARY_GROUP_KEYS,
@@ -138,11 +142,12 @@ static const struct ary_command commands[] = {
 	  .usage = "KEY JSON\n"
 		   "KEY - <FILE\n",
 	  .help = "change members of the JSON value of KEY, atomically",
-	  .more = "JSON is a merge patch (RFC 7396): an object whose members replace those of the "
-	    "value, and in which null removes a member. If JSON is -, the patch is read from "
-	    "standard input. Prints the new value, as get does. A value that is JSON but no "
-	    "object, such as an array or a number, is replaced: the patch applies to an empty "
-	    "object. The patch, the value and the result may have 1 MiB each.",
+	  .more = "JSON is a merge patch (RFC 7396): an object whose members replace those of "
+	    "the value, and in which null removes a member. If JSON is -, the patch is read "
+	    "from standard input. Prints the new value, as get does.\n"
+	    "A value that is JSON but no object, such as an array or a number, is replaced: the "
+	    "patch applies to an empty object. The patch, the value and the result may have 1 "
+	    "MiB each.",
 	  .examples = "aryavarth patch user/7 '{\"plan\":\"pro\",\"trial\":null}'\n"
 		      "aryavarth patch --ttl 30m session/7 - <patch.json\n",
 	  .if_missing = "To read the patch from standard input, type -: aryavarth patch KEY -",
@@ -155,9 +160,10 @@ static const struct ary_command commands[] = {
 	  .group = ARY_GROUP_KEYS,
 	  .help = "print the keys, in byte order",
 	  .more = "Prints one key a line, byte for byte. A key may contain a newline itself; "
-	    "--json shows such keys unambiguously. --values is for people: it shows control "
-	    "characters as \\xNN, and only the size of a value that is binary or above 1 MiB. For "
-	    "scripts, add --json, or use 'aryavarth export'.",
+	    "--json shows such keys unambiguously.\n"
+	    "--values is for people: it shows control characters as \\xNN, and only the size of "
+	    "a value that is binary or above 1 MiB. For scripts, add --json. That output is not "
+	    "a snapshot. 'aryavarth export' prints values of any size.",
 	  .examples = "aryavarth list user/ --limit 10\n"
 		      "aryavarth list --contains port\n"
 		      "aryavarth list app/ --values\n",
@@ -180,9 +186,9 @@ static const struct ary_command commands[] = {
 	  .help = "check every record of the store, and change nothing",
 	  .more = "Prints a line for each segment: its name, bytes, lines, values set, keys "
 	    "deleted, and ok or what is wrong with it. Then come totals, and the verdict: ok, "
-	    "damaged, or incomplete after an interrupted restore. An incomplete last line (a torn "
-	    "tail) is normal after a crash: it was never acknowledged, and is cut off when the "
-	    "store is opened.",
+	    "damaged, or incomplete after an interrupted restore.\n"
+	    "An incomplete last line (a torn tail) is normal after a crash: it was never "
+	    "acknowledged, and is cut off when the store is opened.",
 	  .examples = "aryavarth verify --dir /srv/store\n", .if_too_many = DIR_IS_AN_OPTION,
 	  .on_ok = "the store is intact",
 	  .on_failure = "a segment is damaged or missing, a restore has not finished, or the store "
@@ -191,12 +197,12 @@ static const struct ary_command commands[] = {
 	  .run = ary_cmd_salvage, .arguments_min = 2, .arguments_max = 2,
 	  .group = ARY_GROUP_DATA,
 	  .help = "copy what is intact in a damaged store to a new one",
-	  .more = "Never changes DIR. Creates NEW-DIR, which must be empty or missing, as a store "
-	    "with the newest intact value of each key. Prints a list of what is lost: the damaged "
-	    "ranges, and what can still be read there. Then comes a summary, with one name and its "
-	    "number per line. If the last write of a key is lost, the key may have an older value "
-	    "in NEW-DIR, or be back although it was deleted. If you have a good backup, restore "
-	    "that instead.",
+	  .more = "Never changes DIR. Creates NEW-DIR, which must be empty or missing, as a "
+	    "store with the newest intact value of each key. Prints a list of what is lost: the "
+	    "damaged ranges, and what can still be read there. Then comes a summary, with one "
+	    "name and its number per line.\n"
+	    "If the last write of a key is lost, the key may have an older value in NEW-DIR, or "
+	    "be back although it was deleted. If you have a good backup, restore that instead.",
 	  .examples = "aryavarth salvage /srv/store /srv/new-store >lost.txt\n",
 	  .if_missing = "Give the damaged directory and a new one: aryavarth salvage DIR NEW-DIR",
 	  .on_ok = "nothing is lost",
@@ -208,10 +214,11 @@ static const struct ary_command commands[] = {
 		   "--format env|json [--prefix PREFIX] [--at WHEN]\n"
 		   "--changes [--after N]\n",
 	  .help = "print keys and values as JSON lines, or as a .env file",
-	  .more = "Prints one line a key, in byte order: {\"cmd\":\"Set\",\"key\":K,\"value\":V}, "
-	    "with \"type\" if the value has one. Keys and values that are not valid UTF-8 are in "
-	    "base64, as key_b64 and value_b64. 'aryavarth import' reads these lines, and so does "
-	    "jq. With --server, the command keeps the values in a temporary file in TMPDIR until "
+	  .more = "Prints one line a key, in byte order: "
+	    "{\"cmd\":\"Set\",\"key\":K,\"value\":V}, with \"type\" if the value has one. Keys "
+	    "and values that are not valid UTF-8 are in base64, as key_b64 and value_b64. "
+	    "'aryavarth import' reads these lines, and so does jq.\n"
+	    "With --server, the command keeps the values in a temporary file in TMPDIR until "
 	    "all have arrived. With --changes or --format it needs no such file.",
 	  .examples = "aryavarth export --prefix user/ >users.jsonl\n"
 		      "aryavarth export --prefix app/ --format env >app.env\n"
@@ -226,11 +233,13 @@ static const struct ary_command commands[] = {
 	  .usage = "FILE... [--prefix PREFIX] [--format FORMAT]\n"
 		   "FOLDER [--prefix PREFIX]\n",
 	  .help = "load .env, CSV or JSON files, a folder, or an export",
-	  .more = "Also reads change lines: exports, backups, and segments in the order of ls -v. "
-	    "Checks all files first, and applies nothing if one is malformed. FILE - is standard "
-	    "input; give it a --format, unless it has change lines, which are applied as they "
-	    "arrive. An import is not atomic: if a write fails, the earlier ones stay. $NAME in a "
-	    "value is not expanded. Standard error names what is not imported.",
+	  .more = "Also reads change lines: exports, backups, and segments in the order of ls "
+	    "-v.\n"
+	    "Checks all files first, and applies nothing if one is malformed. FILE - is "
+	    "standard input; give it a --format, unless it has change lines, which are applied "
+	    "as they arrive.\n"
+	    "An import is not atomic: if a write fails, the earlier ones stay. $NAME in a value "
+	    "is not expanded. Standard error names what is not imported.",
 	  .examples = "aryavarth import .env --prefix app/ --server 127.0.0.1:8080\n"
 		      "aryavarth import users.csv --key id --prefix user/ --dry-run\n"
 		      "aryavarth import export.jsonl --strip-prefix prod/ --prefix test/\n",
@@ -243,14 +252,16 @@ static const struct ary_command commands[] = {
 	  .arguments_min = 1, .arguments_max = 1,
 	  .group = ARY_GROUP_DATA,
 	  .help = "back the store up into FOLDER, fully or incrementally",
-	  .more = "The first call makes a full backup, and later calls add what has changed. A new "
-	    "full backup begins daily. The files are the JSON lines of 'aryavarth export "
-	    "--changes'. A call that is killed damages no backup, and neither does a second call "
-	    "at the same time. The command fails and keeps all files if the server has another "
-	    "store, or if the token may read only some keys. After a restore into a new store, use "
-	    "a new FOLDER. Of a store with shards, it backs up each shard into a subfolder, and "
-	    "last writes a manifest, which names states that together have each key once. A FOLDER "
-	    "that already has the backups of one shard stays that shard's folder.",
+	  .more = "The first call makes a full backup, and later calls add what has changed. A "
+	    "new full backup begins daily. The files are the JSON lines of 'aryavarth export "
+	    "--changes'.\n"
+	    "A call that is killed damages no backup, and neither does a second call at the "
+	    "same time. The command fails and keeps all files if the server has another store, "
+	    "or if the token may read only some keys. After a restore into a new store, use a "
+	    "new FOLDER.\n"
+	    "Of a store with shards, it backs up each shard into a subfolder, and last writes a "
+	    "manifest, which names states that together have each key once. A FOLDER that "
+	    "already has the backups of one shard stays that shard's folder.",
 	  .examples = "aryavarth backup --server 127.0.0.1:8080 /srv/backups\n",
 	  .if_missing = "Give the folder for the backups: aryavarth backup FOLDER",
 	  .on_ok = "the backup is complete",
@@ -263,15 +274,16 @@ static const struct ary_command commands[] = {
 		   "FOLDER [OLD=]URLS...\n",
 	  .help = "restore the newest backup in FOLDER",
 	  .more = "FOLDER may also be one backup file, but not a pipe. Verifies the checksum of "
-	    "each line before it changes anything. Refuses a store that has keys, unless --merge "
-	    "is given. A merge stops if it would hide keys that other shards own, unless --force "
-	    "is given. Prints a summary, with one name and its number per line. "
+	    "each line before it changes anything.\n"
+	    "Refuses a store that has keys, unless --merge is given. A merge stops if it would "
+	    "hide keys that other shards own, unless --force is given. Prints a summary, with "
+	    "one name and its number per line.\n"
 	    "An empty store serves no keys until its restore has finished. If the command is "
-	    "interrupted, run it again. "
-	    "To restore shards, give the addresses URLS of an empty store for each lost shard, in "
-	    "place of --server. OLD is the shard's ID or an old address; leave it out if URLS has "
-	    "an old address. The command names the shards that are missing, ends with a repair of "
-	    "the routes, and can be repeated. It needs the permission admin.",
+	    "interrupted, run it again.\n"
+	    "To restore shards, give the addresses URLS of an empty store for each lost shard, "
+	    "in place of --server. OLD is the shard's ID or an old address; leave it out if "
+	    "URLS has an old address. The command names the shards that are missing, ends with "
+	    "a repair of the routes, and can be repeated. It needs the permission admin.",
 	  .examples = "aryavarth restore /srv/backups a:8080 b:8080=c1:8080,c2:8080,c3:8080\n"
 		      "aryavarth restore --server 127.0.0.1:8080 /srv/backups\n"
 		      "aryavarth restore --dir /srv/store --at 2h /srv/backups\n",
@@ -284,12 +296,13 @@ static const struct ary_command commands[] = {
 	  .usage = "--at WHEN [--prefix PREFIX] [--dry-run]\n",
 	  .help = "restore keys to an earlier point in time",
 	  .more = "Gives each key below --prefix the value that it had at --at, and deletes the "
-	    "keys that did not exist then. Unchanged keys stay untouched. If somebody writes a key "
-	    "while the command runs, that write stays, and counts in 'conflicts'. An undo makes "
-	    "new changes, so you can undo it, too. Prints a summary, with one name and its number "
-	    "per line. To go back before a change, find it with 'aryavarth get --versions KEY', "
-	    "and give --at the revision before its seq. That undoes all later changes below the "
-	    "prefix, too. To restore just one key, use its history in the console. The store's "
+	    "keys that did not exist then. Unchanged keys stay untouched.\n"
+	    "If somebody writes a key while the command runs, that write stays, and counts in "
+	    "'conflicts'. An undo makes new changes, so you can undo it, too. Prints a summary, "
+	    "with one name and its number per line.\n"
+	    "To go back before a change, find it with 'aryavarth get --versions KEY', and give "
+	    "--at the revision before its seq. That undoes all later changes below the prefix, "
+	    "too. To restore just one key, use its history in the console. The store's "
 	    "--history limits how far back --at can go.",
 	  .examples = "aryavarth undo --at 2h --prefix notes/ --dry-run\n"
 		      "aryavarth undo --at 2h --prefix notes/\n"
@@ -302,15 +315,15 @@ static const struct ary_command commands[] = {
 	  .arguments_max = 1,
 	  .group = ARY_GROUP_PROGRAMS,
 	  .help = "print a server's change feed as changes happen",
-	  .more = "Prints a line for each change of a key that begins with PREFIX: 'set KEY', 'rm "
-	    "KEY' or 'expire KEY'. 'reset PREFIX' means: discard every key that you have with this "
-	    "prefix. Then comes a 'set' line for each key that still exists. If the connection is "
-	    "lost, the command resumes as soon as it can, and misses nothing. Several quick "
-	    "changes of one key may be one line. COMMAND of --exec gets the value as its standard "
-	    "input, and the variables ARYAVARTH_CHANGE (set, rm, expire or reset), ARYAVARTH_KEY, "
-	    "ARYAVARTH_KEY_B64, ARYAVARTH_SEQ, ARYAVARTH_TYPE, ARYAVARTH_ENCODING, "
-	    "ARYAVARTH_EXPIRES and ARYAVARTH_META. If COMMAND fails, watch exits with 3 and says "
-	    "where to resume.",
+	  .more = "Prints a line for each change of a key that begins with PREFIX: 'set KEY', "
+	    "'rm KEY' or 'expire KEY'. 'reset PREFIX' means: discard every key that you have "
+	    "with this prefix. Then comes a 'set' line for each key that still exists.\n"
+	    "If the connection is lost, the command resumes as soon as it can, and misses "
+	    "nothing. Several quick changes of one key may be one line.\n"
+	    "COMMAND of --exec gets the value as its standard input, and the variables "
+	    "ARYAVARTH_CHANGE (set, rm, expire or reset), ARYAVARTH_KEY, ARYAVARTH_KEY_B64, "
+	    "ARYAVARTH_SEQ, ARYAVARTH_TYPE, ARYAVARTH_ENCODING, ARYAVARTH_EXPIRES and "
+	    "ARYAVARTH_META. If COMMAND fails, watch exits with 3 and says where to resume.",
 	  .examples = "aryavarth watch user/\n"
 		      "aryavarth watch --exec 'echo \"$ARYAVARTH_KEY: $(cat)\"' user/\n",
 	  .if_too_many = "watch takes one prefix. One with spaces needs quotes: "
@@ -325,7 +338,8 @@ static const struct ary_command commands[] = {
 	  .more = "With the PREFIX app/, the key app/PORT becomes the variable PORT. A later "
 	    "PREFIX wins, and the store wins over the environment. A key whose name is not that "
 	    "of a shell variable is skipped and named. Nothing is started unless each PREFIX is "
-	    "read whole. Whoever can write to a PREFIX controls COMMAND, for example through PATH.",
+	    "read whole.\n"
+	    "Whoever can write to a PREFIX controls COMMAND, for example through PATH.",
 	  .examples = "aryavarth run app/ -- printenv PORT\n"
 		      "aryavarth run --server 127.0.0.1:8080 app/ prod/ -- node server.js\n",
 	  .if_missing = "Give a prefix and the command: aryavarth run PREFIX -- COMMAND",
@@ -339,12 +353,14 @@ static const struct ary_command commands[] = {
 	  .usage = "KEY [--ttl TIME] [--wait TIME] -- COMMAND...\n",
 	  .help = "run COMMAND while holding the lock KEY of a server",
 	  .more = "Waits for the lock, takes it, renews it while COMMAND runs, and releases it. "
-	    "Passes signals on, and exits as COMMAND did. If the server says that the lock is "
-	    "lost, or has confirmed no renewal for 90 % of --ttl, COMMAND and its descendants get "
-	    "SIGTERM, and the exit status is 3. They also get SIGTERM if this program is killed. "
-	    "SIGKILL follows at 98 % of --ttl, before the lock expires. COMMAND gets the "
-	    "variables ARYAVARTH_LOCK_ID, for fenced writes (?ID=...&fence), ARYAVARTH_LOCK_SEQ, a "
-	    "fencing token that grows with each holder, ARYAVARTH_SERVER and ARYAVARTH_TOKEN.",
+	    "Passes signals on, and exits as COMMAND did.\n"
+	    "If the server says that the lock is lost, or has confirmed no renewal for 90 % of "
+	    "--ttl, COMMAND and its descendants get SIGTERM, and the exit status is 3. They "
+	    "also get SIGTERM if this program is killed. SIGKILL follows at 98 % of --ttl, "
+	    "before the lock expires.\n"
+	    "COMMAND gets the variables ARYAVARTH_LOCK_ID, for fenced writes (?ID=...&fence), "
+	    "ARYAVARTH_LOCK_SEQ, a fencing token that grows with each holder, ARYAVARTH_SERVER "
+	    "and ARYAVARTH_TOKEN.",
 	  .examples = "aryavarth lock jobs/report -- ./make-report\n"
 		      "aryavarth lock --wait 0 jobs/report -- ./make-report\n",
 	  .if_missing = "Give the key and the command: aryavarth lock KEY -- COMMAND",
@@ -380,14 +396,18 @@ static const struct ary_command commands[] = {
 	  .help = "print or change the members of a cluster",
 	  .more = "A cluster replicates one store with Raft. You can ask any node. seq is the "
 	    "revision of the last record that a node has, and lag is how many records it lacks. "
-	    "'self' marks the node that has responded. To add a node, start it with an empty "
-	    "directory, the same --peer-key, and the cluster's addresses and its own in --peers. "
-	    "Then run 'add ADDRESS', with --copy for a read replica. 'remove ADDRESS' removes a "
-	    "node. 'replace ADDRESS NEW-ADDRESS' adds the new node, and then removes the old one. "
-	    "If a node has lost its disk, give its address twice. 'add' and 'replace' return while "
-	    "the new node still copies the store: stop no other node until --check succeeds. "
-	    "'lead ADDRESS' transfers leadership to that node, for example before maintenance of "
-	    "the leader. If the quorum is lost for good, 'recover DIR' prepares the directory of a "
+	    "'self' marks the node that has responded.\n"
+	    "To add a node, start it with an empty directory, the same --peer-key, and the "
+	    "cluster's addresses and its own in --peers. Then run 'add ADDRESS', with --copy "
+	    "for a read replica.\n"
+	    "'remove ADDRESS' removes a node. 'replace ADDRESS NEW-ADDRESS' adds the new node, "
+	    "and then removes the old one. If a node has lost its disk, give its address "
+	    "twice.\n"
+	    "'add' and 'replace' return while the new node still copies the store: stop no "
+	    "other node until --check succeeds.\n"
+	    "'lead ADDRESS' transfers leadership to that node, for example before maintenance "
+	    "of the leader.\n"
+	    "If the quorum is lost for good, 'recover DIR' prepares the directory of a "
 	    "surviving node to start a new cluster. See CLUSTER.md in the docs.",
 	  .examples = "aryavarth cluster --server 127.0.0.1:8080\n"
 		      "aryavarth cluster --check >/dev/null || echo 'not healthy'\n"
@@ -411,12 +431,13 @@ static const struct ary_command commands[] = {
 		   "PREFIX --cancel\n"
 		   "PREFIX --take-back\n",
 	  .help = "move the keys that begin with PREFIX to another shard",
-	  .more = "Sharding by prefix: both shards keep serving during the move, and each proxies "
-	    "requests to the owner of the key. Run the command on the target's host, because the "
-	    "command copies the values. If anything interrupts it, run it again. A store must be "
-	    "empty when it gets its first prefix. For a cluster, give the URLs of all nodes, so "
-	    "that routes and the move outlive one of them. Progress goes to standard error each "
-	    "second. The move ends with a repair of the routes. See SHARDING.md in the docs.",
+	  .more = "Sharding by prefix: both shards keep serving during the move, and each "
+	    "proxies requests to the owner of the key. Run the command on the target's host, "
+	    "because the command copies the values. If anything interrupts it, run it again.\n"
+	    "A store must be empty when it gets its first prefix. For a cluster, give the URLs "
+	    "of all nodes, so that routes and the move outlive one of them. Progress goes to "
+	    "standard error each second. The move ends with a repair of the routes. See "
+	    "SHARDING.md in the docs.",
 	  .examples = "aryavarth move photos/ --server a.example:8080 --to b.example:8080\n"
 		      "aryavarth move photos/ --server a1:8080,a2:8080 --to b1:8080,b2:8080\n",
 	  .if_missing = "Give the prefix: aryavarth move PREFIX --to URL",
@@ -435,14 +456,16 @@ static const struct ary_command commands[] = {
 		   "PREFIX --winner URL --save FILE\n",
 	  .help = "print which shard owns which prefix, or repair the routes",
 	  .more = "Reads the placement map of --server, and of every shard that a map names. "
+	    "Also prints each shard's bytes and free disk.\n"
 	    "--repair gives each shard a direct route to each owner, and a restored shard its "
 	    "keys; run it after a restore. --set and --replace check that each of URLS is that "
 	    "shard, put URLS into all routes to it, and repair. With --force, a repair accepts "
-	    "that a silent shard or a prefix is lost. The plain command also prints each shard's "
-	    "bytes and free disk. --plan prints a shell script of the moves that would balance the "
-	    "bytes, and changes nothing. If PREFIX has two owners, --winner names the one that "
-	    "stays, and --server the other, whose keys are saved to the file of --save and then "
-	    "deleted. If that is interrupted, run it again.",
+	    "that a silent shard or a prefix is lost.\n"
+	    "--plan prints a shell script of the moves that would balance the bytes, and "
+	    "changes nothing.\n"
+	    "If PREFIX has two owners, --winner names the one that stays, and --server the "
+	    "other, whose keys are saved to the file of --save and then deleted. If that is "
+	    "interrupted, run it again.",
 	  .examples = "aryavarth places --server http://a.example:8080\n"
 	    "aryavarth places --plan --server a:8080 --to b:8080 >plan.sh && sh -e plan.sh\n"
 	    "aryavarth places --repair --server http://a.example:8080\n"
@@ -458,11 +481,12 @@ static const struct ary_command commands[] = {
 	  .group = ARY_GROUP_SERVER,
 	  .help = "make a token for clients of a server",
 	  .more = "Prints a line for the file of 'serve --tokens' to standard output, and the "
-	    "token to standard error. The line has only a digest, from which nobody can find out "
-	    "the token. PERMISSION is stats, get, read, write or admin; each includes those before "
-	    "it. With a PREFIX, the permission covers only keys that begin with PREFIX. The NAME "
-	    "'anyone' makes a line for all clients, also without a token. Limits such as keys=1000 "
-	    "value=64k writes=20 may be added to the line, after its prefix.",
+	    "token to standard error. The line has only a digest, from which nobody can find "
+	    "out the token.\n"
+	    "PERMISSION is stats, get, read, write or admin; each includes those before it. "
+	    "With a PREFIX, the permission covers only keys that begin with PREFIX. The NAME "
+	    "'anyone' makes a line for all clients, also without a token. Limits such as "
+	    "keys=1000 value=64k writes=20 may be added to the line, after its prefix.",
 	  .examples = "aryavarth token web write shop/ >>tokens 2>web.token\n"
 		      "aryavarth token anyone read public/ >>tokens\n",
 	  .if_missing = "Give the token a name and a permission, such as: aryavarth token web "

@@ -8,6 +8,7 @@
 
 #include "app/command.h"
 #include "app/completion.h"
+#include "app/help_topics.h"
 #include "base/alloc.h"
 
 /* ---- Help ---- */
@@ -47,12 +48,12 @@ static const char *usage_of(const struct ary_command *command)
 	return command->usage != NULL ? command->usage : command->arguments;
 }
 
-/* Writes TEXT with word wrap. The current line already has COLUMN characters. Further lines are
- * indented by INDENT. */
-static void wrap(FILE *out, int column, int indent, const char *text)
+/* Writes TEXT up to its first newline with word wrap, and returns the rest. The current line
+ * already has COLUMN characters. Further lines are indented by INDENT. */
+static const char *wrap(FILE *out, int column, int indent, const char *text)
 {
-	while (*text) {
-		int size = (int)strcspn(text, " ");
+	while (*text && *text != '\n') {
+		int size = (int)strcspn(text, " \n");
 
 		if (column > 0 && column + 1 + size > HELP_COLUMNS) {
 			fputc('\n', out);
@@ -67,6 +68,21 @@ static void wrap(FILE *out, int column, int indent, const char *text)
 		text += strspn(text, " ");
 	}
 	fputc('\n', out);
+	return *text ? text + 1 : text;
+}
+
+static void print_topics(FILE *out, const struct ary_command *command)
+{
+	const struct ary_help_topic *topic = NULL;
+
+	while ((topic = ary_help_topics_next(command->bit, topic)) != NULL) {
+		fprintf(out, "\n%s:\n", topic->title);
+		for (const char *rest = topic->rules; *rest;) {
+			int column = fprintf(out, "  *");
+
+			rest = wrap(out, column, column + 1, rest);
+		}
+	}
 }
 
 static void print_exits(FILE *out, const struct ary_command *command)
@@ -238,17 +254,24 @@ void ary_help_command(const struct ary_command *command, bool with_all, FILE *ou
 	bool has_more = false;
 
 	ary_help_usage(command, out);
-	fprintf(out, "\n%c%s.\n\n", toupper((unsigned char)command->help[0]), command->help + 1);
-	wrap(out, 0, 0, command->more);
+	fprintf(out, "\n%c%s.\n", toupper((unsigned char)command->help[0]), command->help + 1);
+	for (const char *rest = command->more; *rest;) {
+		fputc('\n', out);
+		rest = wrap(out, 0, 0, rest);
+	}
 	print_examples(out, command->examples);
 	if (with_all) {
+		print_topics(out, command);
 		print_options(out, command, false, "\nOptions:\n");
 		print_options(out, command, true, "\nTuning options, rarely needed:\n");
 	} else {
 		has_more = print_short_options(out, command);
 	}
 	print_exits(out, command);
-	if (has_more)
+	if (!with_all && ary_help_topics_next(command->bit, NULL) != NULL)
+		fprintf(out, "\n'aryavarth help %s --all' has the rarer rules, and all options.\n",
+			command->name);
+	else if (has_more)
 		fprintf(out, "\n'aryavarth help %s --all' has all options, ranges and variables.\n",
 			command->name);
 }
@@ -276,6 +299,35 @@ static void roff_line(FILE *out, const char *text)
 {
 	roff(out, text);
 	fputc('\n', out);
+}
+
+/* Writes each line of TEXT as a paragraph that begins with MACRO. */
+static void roff_paragraphs(FILE *out, const char *macro, const char *text)
+{
+	struct ary_bytes rest = ary_bytes_of(text);
+
+	while (rest.size > 0) {
+		struct ary_bytes line = ary_bytes_cut(rest, '\n', &rest);
+		char *copy = ary_alloc(line.size + 1);
+
+		memcpy(copy, line.data, line.size);
+		copy[line.size] = '\0';
+		fprintf(out, "%s\n", macro);
+		roff_line(out, copy);
+		free(copy);
+	}
+}
+
+static void man_topics(FILE *out, const struct ary_command *command)
+{
+	const struct ary_help_topic *topic = NULL;
+
+	while ((topic = ary_help_topics_next(command->bit, topic)) != NULL) {
+		fputs(".RS\n.PP\n.B ", out);
+		roff_line(out, topic->title);
+		roff_paragraphs(out, ".IP \\(bu 2", topic->rules);
+		fputs(".RE\n", out);
+	}
 }
 
 static void man_head(FILE *out)
@@ -313,7 +365,7 @@ static void man_command(FILE *out, const struct ary_command *command)
 	fprintf(out, "\n%c", toupper((unsigned char)command->help[0]));
 	roff(out, command->help + 1);
 	fputs(".\n", out);
-	roff_line(out, command->more);
+	roff_paragraphs(out, ".IP", command->more);
 	fputs(".IP\n.nf\n", out);
 	roff(out, command->examples);
 	fputs(".fi\n.IP\nExit status\n", out);
@@ -324,6 +376,7 @@ static void man_command(FILE *out, const struct ary_command *command)
 		roff(out, exit_text(command, code));
 		fputs(".\n", out);
 	}
+	man_topics(out, command);
 }
 
 static void man_commands(FILE *out)

@@ -16,8 +16,8 @@ void ary_help_overview(FILE *out);
 /* Writes the usage lines of COMMAND. */
 void ary_help_usage(const struct ary_command *command, FILE *out);
 
-/* Writes how to use COMMAND, with its own options. WITH_ALL adds the options that it shares with
- * other commands, the tuning options, and all ranges and variables. */
+/* Writes how to use COMMAND, with its own options. WITH_ALL adds its rarer rules, the options that
+ * it shares with other commands, the tuning options, and all ranges and variables. */
 void ary_help_command(const struct ary_command *command, bool with_all, FILE *out);
 
 #endif
