@@ -27,7 +27,10 @@ export interface CallOptions {
 }
 
 export interface ReadOptions extends CallOptions {
-  /** Decodes values like this, whatever their stored type. */
+  /**
+   * Decodes values like this, whatever their stored type. Without it, a value that does not parse
+   * as its type says comes as bytes, so it stops no list or watch.
+   */
   as?: Format
 }
 
@@ -88,7 +91,7 @@ export interface LockOptions extends CallOptions {
   ttl?: number
   /** The time between renewals. The default is a third of `ttl`. */
   interval?: number
-  /** Throws Locked after this time. The default is to wait without end. */
+  /** Throws Locked after this time; 0 tries once. The default is to wait without end. */
   wait?: number
 }
 
@@ -98,6 +101,7 @@ export type Operation =
   | {check: string, ifSeq: number}
 
 export interface Entry<T = any> {
+  /** Bytes that are not UTF-8 appear as in Python's `surrogateescape`. */
   key: string
   value: T
   /** The revision. */
@@ -121,7 +125,10 @@ export interface Version {
 export interface Lock {
   /** A revision, higher than that of every earlier holder. */
   readonly fencingToken: number
-  /** Ask before each step of the work. */
+  /**
+   * Ask before each step of the work. False once the server says that the lock is gone, or when no
+   * renewal is confirmed for 90 % of the TTL.
+   */
   readonly held: boolean
   /** Aborts when the lock is lost or released. */
   readonly signal: AbortSignal
@@ -138,7 +145,10 @@ export interface Client {
   getMany<T = any>(keys: string[], options?: ReadOptions): Promise<(Entry<T> | undefined)[]>
   /** A value of any size. Read the stream to its end, or cancel it. */
   getStream(key: string, options?: CallOptions): Promise<ReadableStream<Uint8Array> | undefined>
-  /** Stores text as text, bytes as bytes, and the rest as JSON. Returns the revision. */
+  /**
+   * Stores text as text, bytes as bytes, and the rest as JSON. Returns the revision. Every write
+   * refuses a value that JSON would damage, such as NaN, a Map, or bytes in an object.
+   */
   set(key: string, value: unknown, options?: SetOptions & RepeatOptions): Promise<number>
   /** Stores a value of any size. Returns the revision. */
   setStream(
@@ -150,7 +160,10 @@ export interface Client {
   add(prefix: string, value: unknown, options?: Attributes & CallOptions): Promise<string>
   /** Returns whether the key existed. */
   delete(key: string, options?: Condition & RepeatOptions): Promise<boolean>
-  /** Deletes the keys with a prefix on all shards, but not atomically. Returns their number. */
+  /**
+   * Deletes the keys with a prefix on all shards, but not atomically. Returns their number. Refuses
+   * an empty prefix.
+   */
   deletePrefix(prefix: string, options?: RepeatOptions): Promise<number>
   /** Adds to a counter, and returns the sum. That is a BigInt only beyond 2^53. */
   incr(key: string, by?: number | bigint, options?: IncrOptions): Promise<number | bigint>
@@ -158,7 +171,7 @@ export interface Client {
   patch<T = any>(
     key: string, patch: object, options?: {ttl?: Ttl} & Condition & CallOptions
   ): Promise<T>
-  /** Gives a key a new TTL. Returns false if the key is missing. */
+  /** Gives a key a new TTL; 'none' removes its expiry. Returns false if the key is missing. */
   expire(key: string, ttl: Ttl, options?: RepeatOptions): Promise<boolean>
   /** Applies all operations or none. Returns their revisions, or null where nothing changed. */
   transaction(operations: Operation[], options?: CallOptions): Promise<(number | null)[]>
@@ -174,14 +187,23 @@ export interface Client {
   count(prefix?: string, options?: CallOptions): Promise<number>
   /** The versions that the server keeps, newest first. `get(key, {at: seq})` reads one. */
   history(key: string, options?: CallOptions): AsyncGenerator<Version, void>
-  /** The keys with a prefix, and then each change. Resumes by itself. */
+  /**
+   * The keys with a prefix, and then each change. Connects when the loop begins, and resumes by
+   * itself.
+   *
+   * It never shows only a part of the prefix. It throws LivesElsewhere if another shard owns some
+   * of the keys, and NotAllowed if the token covers only some.
+   */
   watch<T = any>(prefix?: string, options?: WatchOptions): AsyncGenerator<Change<T>, void>
   /** Runs `work` under the lock of a key. Throws LockLost if the lock did not last. */
   lock<T>(key: string, work: (lock: Lock) => T | Promise<T>): Promise<T>
   lock<T>(key: string, options: LockOptions, work: (lock: Lock) => T | Promise<T>): Promise<T>
 }
 
-/** The members tell what the server has said. They are undefined if it has not. */
+/**
+ * The base class, and any problem without a class of its own. The members tell what the server has
+ * said. They are undefined if it has not. No error shows the token.
+ */
 export class AryavarthError extends Error {
   constructor(message: string, from?: Partial<AryavarthError>)
   status: number | undefined
@@ -198,15 +220,19 @@ export class DecodeError extends AryavarthError {}
 export class LivesElsewhere extends AryavarthError {}
 /** Another client holds the lock. */
 export class Locked extends AryavarthError {}
+/** The lock is no longer yours. */
 export class LockLost extends AryavarthError {}
 /** The token is missing or wrong, or lacks a permission. */
 export class NotAllowed extends AryavarthError {}
 /** The write may have been done, or may still be done. */
 export class OutcomeUnknown extends AryavarthError {}
+/** A condition does not hold. */
 export class PreconditionFailed extends AryavarthError {}
+/** The wait for a rate limit would pass the deadline. */
 export class RateLimited extends AryavarthError {}
 /** The server's disk or memory is full, or the token's quota. */
 export class StorageFull extends AryavarthError {}
+/** A key, a value or a multi-get is too large. */
 export class TooLarge extends AryavarthError {}
 /** No node could serve the call. Nothing was changed. */
 export class Unavailable extends AryavarthError {}

@@ -5,7 +5,7 @@ import type {Client} from './client.js'
 export interface AryavarthStoreOptions {
   /** Default: `connect()`. */
   client?: Client
-  /** Default: `sessions/`. A missing final slash is added. */
+  /** Default: `sessions/`. It must not be empty. A missing final slash is added. */
   prefix?: string
   /** The TTL in seconds of a session whose cookie has no expiry. Default: a day. */
   ttl?: number
@@ -15,6 +15,11 @@ export interface AryavarthStoreOptions {
 export class AryavarthStore extends Store {
   constructor(options?: AryavarthStoreOptions)
   get(id: string, callback: (error: unknown, session?: SessionData | null) => void): void
+  /**
+   * Saves with a condition, so a write that a frozen node applies late revives no destroyed
+   * session. A save that begins after the logout does: a slow request that changes its session
+   * stores it again.
+   */
   set(id: string, session: SessionData, callback?: (error?: unknown) => void): void
   /** Renews the TTL. A session that has ended stays ended. */
   touch(id: string, session: SessionData, callback?: (error?: unknown) => void): void

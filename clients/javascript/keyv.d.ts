@@ -4,11 +4,16 @@ import type {Client} from './client.js'
 export interface KeyvAryavarthOptions {
   /** Default: `connect()`. */
   client?: Client
-  /** Default: `keyv/`. A missing final slash is added. */
+  /** Default: `keyv/`. It must not be empty. A missing final slash is added. */
   prefix?: string
 }
 
-/** A storage adapter for Keyv 5 and 6. Results on which their types disagree are `any`. */
+/**
+ * A storage adapter for Keyv 5 and 6. Results on which their types disagree are `any`.
+ *
+ * A write is sent again after a lost response, so a delete may report that the key was missing. A
+ * frozen node can apply a write when it wakes, and so bring back an old value.
+ */
 export class KeyvAryavarth {
   constructor(options?: KeyvAryavarthOptions)
   /** Keyv sets it, so each Keyv needs an adapter of its own. */

@@ -111,7 +111,8 @@ class Calls:
 
     async def delete_prefix(self, prefix: str, *, idempotent: bool = False,
                             timeout: float | None = None) -> int:
-        """Deletes the keys with this prefix in all shards, not atomically. Returns their number."""
+        """Deletes the keys with this prefix in all shards, not atomically. Returns their number.
+        Refuses an empty prefix."""
         path = target("/keys", prefix=key_bytes(prefix), shards="all")
         reply = await self._send(Request("DELETE", path, idempotent=idempotent), timeout)
         return reply.number("deleted")
@@ -129,7 +130,8 @@ class Calls:
 
     async def patch(self, key: str, members: Mapping[str, Any], *, ttl: Ttl | None = None,
                     if_seq: int | None = None, timeout: float | None = None) -> Any:
-        """Applies a JSON merge patch, in which None removes a member. Returns the new value."""
+        """Applies a JSON merge patch, in which None removes a member. Returns the new value.
+        The key must exist."""
         if not isinstance(members, Mapping):
             raise TypeError("a patch must be a dict")
         headers = {"content-type": "application/merge-patch+json"} | condition(if_seq)
@@ -139,7 +141,8 @@ class Calls:
 
     async def expire(self, key: str, ttl: Ttl, *, idempotent: bool = False,
                      timeout: float | None = None) -> bool:
-        """Gives the key a new TTL. Returns False if the key is missing."""
+        """Gives the key a new TTL. Returns False if the key is missing.
+        The TTL "none" removes the expiry."""
         if ttl is None:
             raise TypeError('expire needs a ttl; "none" removes the TTL')
         request = Request("PATCH", key_target(key, ttl=ttl_parameter(ttl)), idempotent=idempotent,
@@ -241,6 +244,9 @@ class Calls:
     def watch(self, prefix: str = "", *, as_: Format | None = None, existing: bool = True,
               timeout: float | None = None) -> AsyncGenerator[Change, None]:
         """Yields the existing keys, and then each change until the client is closed. It connects
-        when the iteration begins, and resumes by itself. `timeout` applies to connecting."""
+        when the iteration begins, and resumes by itself. `timeout` applies to connecting.
+
+        It never shows only a part of the prefix. It raises LivesElsewhere if another shard owns
+        some of the keys, and NotAllowed if the token covers only some."""
         check_format(as_)
         return watch(self._cluster, prefix, as_, existing, timeout)

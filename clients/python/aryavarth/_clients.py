@@ -41,7 +41,17 @@ class Client:
 
     `servers` has the addresses of a cluster's nodes, as a list or with commas. `ca` is the file of
     a private CA, or an SSLContext. The defaults are ARYAVARTH_SERVER, ARYAVARTH_TOKEN and
-    ARYAVARTH_TLS_CA. `timeout` is the deadline of each call, by default 10 seconds."""
+    ARYAVARTH_TLS_CA. `timeout` is the deadline of each call, by default 10 seconds.
+
+    For a client certificate, pass an SSLContext as `ca`. http_proxy, https_proxy, all_proxy and
+    no_proxy choose a proxy as they do for curl.
+
+    The client waits for the network in daemon threads, so uWSGI needs --enable-threads. After a
+    fork, as with `gunicorn --preload`, the child opens its own connections. A held lock stays with
+    the parent.
+
+    A write refuses a value that JSON would damage, such as NaN, or bytes in a dict. A value that
+    does not parse as its type says comes as bytes. Keys are decoded with `surrogateescape`."""
 
     def __init__(self, servers: Servers | None = None, *, token: str | None = None,
                  timeout: float | None = None, ca: Ca | None = None) -> None:
@@ -99,7 +109,8 @@ class Client:
 
     def delete_prefix(self, prefix: str, *, idempotent: bool = False,
                       timeout: float | None = None) -> int:
-        """Deletes the keys with this prefix in all shards, not atomically. Returns their number."""
+        """Deletes the keys with this prefix in all shards, not atomically. Returns their number.
+        Refuses an empty prefix."""
         return finish(self._calls.delete_prefix(prefix, idempotent=idempotent, timeout=timeout))
 
     def incr(self, key: str, by: int = 1, *, ttl: Ttl | None = None, min: int | None = None,
@@ -109,12 +120,14 @@ class Client:
 
     def patch(self, key: str, members: Mapping[str, Any], *, ttl: Ttl | None = None,
               if_seq: int | None = None, timeout: float | None = None) -> Any:
-        """Applies a JSON merge patch, in which None removes a member. Returns the new value."""
+        """Applies a JSON merge patch, in which None removes a member. Returns the new value.
+        The key must exist."""
         return finish(self._calls.patch(key, members, ttl=ttl, if_seq=if_seq, timeout=timeout))
 
     def expire(self, key: str, ttl: Ttl, *, idempotent: bool = False,
                timeout: float | None = None) -> bool:
-        """Gives the key a new TTL. Returns False if the key is missing."""
+        """Gives the key a new TTL. Returns False if the key is missing.
+        The TTL "none" removes the expiry."""
         return finish(self._calls.expire(key, ttl, idempotent=idempotent, timeout=timeout))
 
     def transaction(self, changes: Iterable[Set | Delete | Check], *,
@@ -149,7 +162,10 @@ class Client:
     def watch(self, prefix: str = "", *, as_: Format | None = None, existing: bool = True,
               timeout: float | None = None) -> Generator[Change, None, None]:
         """Yields the existing keys, and then each change until the client is closed. It connects
-        when the iteration begins, and resumes by itself. `timeout` applies to connecting."""
+        when the iteration begins, and resumes by itself. `timeout` applies to connecting.
+
+        It never shows only a part of the prefix. It raises LivesElsewhere if another shard owns
+        some of the keys, and NotAllowed if the token covers only some."""
         return iterate(self._calls.watch(prefix, as_=as_, existing=existing, timeout=timeout))
 
     @contextmanager
@@ -164,7 +180,8 @@ class Client:
     def lock(self, key: str, *, ttl: float | timedelta = 30, wait: float | None = None,
              interval: float | None = None, timeout: float | None = None) -> Iterator[Lock]:
         """Holds and renews the key's lock. Raises Locked after `wait` seconds. Raises LockLost at
-        the end of the block if the lock was lost. The `interval` of renewals is `ttl` / 3."""
+        the end of the block if the lock was lost. The `interval` of renewals is `ttl` / 3.
+        By default it waits without end; `wait=0` tries once."""
         lock = Lock(self._cluster, key, ttl, interval, timeout, threading.Event())
         finish(lock._enter(wait))
         try:
@@ -174,7 +191,8 @@ class Client:
         lock._raise_if_lost()
 
     def close(self) -> None:
-        """Closes all connections. Watches end, and other calls fail."""
+        """Closes all connections. Watches end, and other calls fail.
+        The client cannot be used again."""
         self._cluster.close()
 
     def __enter__(self: T) -> T:
@@ -185,7 +203,9 @@ class Client:
 
 
 class AsyncClient(Calls):
-    """A client for asyncio, with the arguments of Client. A cancelled write may take effect."""
+    """A client for asyncio, with the arguments of Client. A cancelled write may take effect.
+
+    `set_stream` also takes an async iterable. It reads an ordinary file on the event loop."""
 
     def __init__(self, servers: Servers | None = None, *, token: str | None = None,
                  timeout: float | None = None, ca: Ca | None = None) -> None:
@@ -204,7 +224,8 @@ class AsyncClient(Calls):
                    interval: float | None = None,
                    timeout: float | None = None) -> AsyncIterator[AsyncLock]:
         """Holds and renews the key's lock. Raises Locked after `wait` seconds. Raises LockLost at
-        the end of the block if the lock was lost. The `interval` of renewals is `ttl` / 3."""
+        the end of the block if the lock was lost. The `interval` of renewals is `ttl` / 3.
+        By default it waits without end; `wait=0` tries once."""
         lock = AsyncLock(self._cluster, key, ttl, interval, timeout, asyncio.Event())
         await lock._enter(wait)
         try:
@@ -214,7 +235,8 @@ class AsyncClient(Calls):
         lock._raise_if_lost()
 
     async def aclose(self) -> None:
-        """Closes all connections. Watches end, and other calls fail."""
+        """Closes all connections. Watches end, and other calls fail.
+        The client cannot be used again."""
         self._cluster.close()
         await self._tasks.settle()
 

@@ -46,7 +46,10 @@ class Lease(Generic[Event]):
 
     @property
     def held(self) -> bool:
-        """Goes by the clock, so it is right at once after a pause of the process."""
+        """Goes by the clock, so it is right at once after a pause of the process.
+
+        False once the server says that the lock is gone, or when no renewal is confirmed for 90 %
+        of the TTL."""
         return not self._has_left and not self.lost.is_set() and now() < self._end()
 
     def _end(self) -> float:

@@ -54,7 +54,15 @@ def _load(stored: object) -> Any:
 class AryavarthCache(BaseCache):  # type: ignore[misc]
     """LOCATION has the servers. OPTIONS has `prefix`, and the other arguments of Client.
 
-    In a cache the last writer wins, so every write but incr() is repeated after a lost response."""
+    In a cache the last writer wins, so every write but incr() is repeated after a lost response.
+
+    add() and incr() are atomic, and incr() can raise OutcomeUnknown. A repeated delete may report
+    that the key was missing.
+
+    A frozen node can apply a write when it wakes, and so bring back an old value. Such a write
+    brings back no data of a destroyed session, but can leave an empty one until its TTL ends.
+
+    `prefix` must not be empty. A missing final slash is added."""
 
     def __init__(self, location: str | Sequence[str], params: dict[str, Any]) -> None:
         super().__init__(params)
