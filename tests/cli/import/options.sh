@@ -57,7 +57,8 @@ tee first/{kept,replaced,untouched} <large >/dev/null
 echo later >second/replaced
 store=--dir=overlay
 expect 0 import "$store" --if-absent --format folder first second
-equals "the Parts of the two large values that stay" "$(count '"cmd":"Part"' overlay/0.log)" 4
+equals "the Parts of the two large values that stay" \
+	"$(cat overlay/logs/*.log | count '"cmd":"Part"')" 4
 expect 0 get "$store" replaced
 check "the later folder wins" cmp out second/replaced
 expect 0 get "$store" untouched
