@@ -34,18 +34,20 @@ check-local:
 	@echo "The tests are $(tests_state)."
 endif
 
-# The files of docs/ and openapi/ are installed beside README.md, so links to them lose their
-# folders. examples/ and docker/ stay folders.
+# The doc_files are installed in one folder, so links to them lose their folders. examples/ and
+# docker/ stay folders.
 dist_doc_DATA = $(doc_files)
 nobase_dist_doc_DATA = $(example_files)
+doc_folders = (docs|use|operate|reference|internals|openapi|src/web|clients/javascript)/
 install-data-hook:
 	@for page in $(doc_files) $(example_files); do \
 		case $$page in \
-		examples/*.md) edit='s|](\.\./docs/|](../|g' ;; \
-		*.md) edit='s|](\.\./|](|g; s|](openapi/|](|g; s|\([(`]\)docs/\([^`]\)|\1\2|g' ;; \
+		examples/*.md) to=$$page up='\1' ;; \
+		*.md) to=$${page##*/} up= ;; \
 		*) continue ;; \
 		esac; \
-		$(SED) "$$edit" "$(srcdir)/$$page" >"$(DESTDIR)$(docdir)/$${page#docs/}" || exit; \
+		$(SED) -E 's,\]\(((\.\./)*)($(doc_folders))*,]('"$$up"',g' "$(srcdir)/$$page" \
+			>"$(DESTDIR)$(docdir)/$$to" || exit; \
 	done
 
 EXTRA_DIST += $(plain_files) $(test_files)

@@ -5,15 +5,15 @@
 # shellcheck source=tests/lib/links.sh
 . "$root/tests/lib/links.sh"
 
-# cited_paths PAGE...: prints the paths below examples/, docker/ and docs/ that the pages name.
+# cited_paths PAGE...: prints the paths below examples/ and docker/ that the pages name.
 # docker/check builds the sources, so only a clone has it.
 cited_paths() {
-	grep -ohP '(?<![\w./-])(examples|docker)/[\w./*-]*(?<!\.)|(?<=`)docs/[\w.-]+' "$@" |
+	grep -ohP '(?<![\w./-])(examples|docker)/[\w./*-]*(?<!\.)' "$@" |
 		sort -u | grep -vx docker/check
 }
 
 # has_whole_manual PREFIX: whether the manual that is installed there has each file that it links to
-# or names. Prints those that it lacks.
+# or names, and the scripts at their released paths. Prints those that it lacks.
 has_whole_manual() (
 	cd "$1/share/doc/aryavarth" || exit
 	mapfile -t pages < <(find . -name '*.md')
@@ -22,6 +22,10 @@ has_whole_manual() (
 		broken_links "${pages[@]}" 2>&1
 		for path in "${paths[@]}"; do
 			compgen -G "${path%/}" >/dev/null || echo "the manual names $path in vain"
+		done
+		for path in {backup,archive,worker}.sh redis-export.{sh,lua} nginx.conf haproxy.cfg \
+			monitoring-{dashboard.json,fail2ban.conf,goaccess.conf,rules.yaml}; do
+			[[ -s $path ]] || echo "$path is not at its released path"
 		done
 	)
 	[[ -z $lacking ]] || echo "$lacking"
