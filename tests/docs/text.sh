@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: the files and headings that the docs name are there, README.md leads to each page and has
-# the figures of BENCHMARKS.md, INSTALL.md has the libraries of configure.ac, the manifests
-# and the clients have its version, a search finds the field's words, prose has at most 100 columns,
-# "Details" come last, and no user's page names a test.
+# Promise: the files and headings that the docs name exist. README.md links to each page, and has the
+# figures of BENCHMARKS.md. INSTALL.md has the libraries of configure.ac, and the manifests and the
+# clients have its version. A search finds the field's words. Prose has at most 100 columns, no page
+# has "Details", and no guide names a test or an older version.
 # Tier: plain
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
@@ -11,11 +11,12 @@
 . "$(dirname "$0")/../lib/links.sh"
 
 cd "$work" || exit 1
-set -- "$top"/README.md "$top"/CONTRIBUTING.md "$top"/docs/{,*/}*.md
+set -- "$top"/README.md "$top"/CONTRIBUTING.md "$top"/docs/{,*/}*.md "$top"/examples/README.md \
+	"$top"/examples/backup/README.md
 
 # Files that they name, also without .c; not those that a test leaves, nor NAME for any name. Files
 # of src/ are named by their folder there.
-grep -oh '`\(tests\|docs\|src\|script\|docker\)/[A-Za-z0-9_/.-]*`' "$@" | tr -d '`' |
+grep -oh '`\(tests\|docs\|src\|script\|docker\|examples\)/[A-Za-z0-9_/.-]*`' "$@" | tr -d '`' |
 	grep -v -e '\.log$' -e '^tests/exchanges$' -e NAME -e TARGET | sort -u >named
 grep -oh '`[a-z]*/[a-z0-9_/]*\.[ch]`' "$@" | tr -d '`' |
 	grep -v '^\(src\|tests\)/' | sed 's|^|src/|' | sort -u >sources
@@ -27,8 +28,7 @@ done <named
 
 printf '## Here\n[a](#here) [b](#gone) [c](gone.sh) [d](links.md) [e](http://a/b)\n' >links.md
 check "broken links are found" [ "$(broken_links links.md | count gone)" -eq 2 ]
-broken_links "$@" "$top"/CHANGELOG.md "$top"/examples/README.md | grep . &&
-	fail "links are broken"
+broken_links "$@" "$top"/CHANGELOG.md | grep . && fail "links are broken"
 for page in "$top"/docs/{,*/}*.md; do
 	check "README.md does not lead to ${page##*/}" \
 		grep -q "^|.*](${page#"$top/"})" "$top/README.md"
@@ -73,8 +73,8 @@ operate/SHARDING sharding
 use/HTTP compare-and-swap
 use/HTTP transaction
 use/HTTP TTL
-use/HTTP watch
-use/HTTP point-in-time
+use/WATCH watch
+use/HISTORY point-in-time
 operate/BACKUP backup
 use/JWT OpenID Connect
 reference/LIMITS quota
@@ -83,24 +83,34 @@ END
 # layout_faults PAGE...: prints what is wrong. Code, tables and a single word cannot be wrapped.
 layout_faults() {
 	LC_ALL=C awk '
-		FNR == 1 { is_code = has_details = 0 }
+		FNR == 1 { is_code = 0 }
 		/^ *```/ { is_code = !is_code }
 		is_code { next }
-		/^## / && has_details { print FILENAME ":" FNR ": a section follows Details" }
-		$0 == "## Details" { has_details = 1 }
+		/^#+ (Details|More about)/ { print FILENAME ":" FNR ": move these; see STYLE.md" }
 		{ gsub(/[\200-\277]/, "") }
 		/^(    |[|])/ { next }
 		length > 100 && NF > 1 { print FILENAME ":" FNR ": too long" }' "$@"
 }
 printf '## Details\n## More\n%099d µ\n%098d µ\n| %0100d |\n' 0 0 0 >layout.md
 check "faults of the layout are found" [ "$(layout_faults layout.md | wc -l)" -eq 2 ]
-layout_faults "$@" "$top"/CHANGELOG.md "$top"/examples/README.md | grep . &&
-	fail "the layout has faults"
+layout_faults "$@" "$top"/CHANGELOG.md | grep . && fail "the layout has faults"
 
 for page in "$top"/README.md "$top"/CHANGELOG.md "$top"/docs/{,*/}*.md; do
 	case ${page##*/} in
-	ARCHITECTURE.md | FORMAT.md | PERFORMANCE.md | STYLE.md | TESTING.md) ;;
+	ARCHITECTURE.md | FORMAT.md | STYLE.md | TESTING.md) ;;
 	*) grep -n 'tests/[a-z]' "$page" && fail "${page##*/} is for users, but names a test" ;;
 	esac
+done
+
+sed -n 's/^## \([0-9.]*[0-9]\).*/\1/p' "$top/CHANGELOG.md" >releases
+check "CHANGELOG.md names releases" [ -s releases ]
+grep -nwFf releases "$top"/docs/{,use/,operate/}*.md --exclude UPGRADE.md |
+	grep -vF "aryavarth:$version" && fail "a guide names a version; that belongs in UPGRADE.md"
+
+equals "the names that two pages share, although all are installed in one folder" \
+	"$(basename -a "$top"/docs/{,*/}*.md | sort | uniq -d)" ''
+for script in backup.sh archive.sh; do
+	check "docs/$script, which crontabs name, is the script of examples/" \
+		cmp "$top/docs/$script" "$top/examples/backup/$script"
 done
 finish
