@@ -176,10 +176,11 @@ static const struct ary_help_topic topics[] = {
 	  "With numbers=true, the digits are taken exactly, so 42 and \"42\" share their keys. "
 	    "1.0 and 1e3 do not count.\n" },
 	{ ARY_FOR_TOKEN, "The URL in an issuer line",
-	  "The issuer of an openid-configuration must be exactly ISS.\n"
 	  "With ca=FILE, the server trusts only that file, and reads it for each fetch. The "
 	    "file must exist whenever the issuer line is new, as at a start.\n"
-	  "A valid set without a usable key withdraws all keys of that issuer.\n" },
+	  "A request waits for the next fetch if its JWT has an unknown kid, or has no kid and "
+	    "fits no key. It then gets 401 if the fresh set lacks the key, and 503 if the fetch "
+	    "fails.\n" },
 };
 /* clang-format on */
 
