@@ -57,8 +57,7 @@ tee first/{kept,replaced,untouched} <large >/dev/null
 echo later >second/replaced
 store=--dir=overlay
 expect 0 import "$store" --if-absent --format folder first second
-equals "the Parts of the two large values that stay" \
-	"$(cat overlay/logs/*.log | count '"cmd":"Part"')" 4
+check "only three Sets and the four Parts of two values are sent" has out '^lines 7$'
 expect 0 get "$store" replaced
 check "the later folder wins" cmp out second/replaced
 expect 0 get "$store" untouched
