@@ -1,11 +1,14 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: if the export in a recipe of IMPORT.md fails, the recipe fails and imports nothing.
+# Promise: if the export in a recipe of IMPORT.md fails or is incomplete, the recipe fails and
+# imports nothing.
 # Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 # shellcheck source=tests/lib/recipe.sh
 . "$(dirname "$0")/../../lib/recipe.sh"
+# shellcheck source=tests/lib/sharding.sh
+. "$(dirname "$0")/../../lib/sharding.sh"
 
 cd "$work" || exit 1
 mkdir bin
@@ -47,4 +50,18 @@ printf '#!/bin/sh\nprintf "next 0 0\\n3 0 3\\nkeyon"\n' >bin/redis-cli
 refuses Redis "a page is cut off"
 
 stop_server TERM
+
+copy='Copy keys to another prefix'
+check "a copy fails while the server is down" fails imports "$copy"
+start a --dir a
+start b --dir b
+server_url=$url_a
+ask 201 -X PUT -d 1 "$url_a/keys/db/near"
+ask 201 -X PUT -d 2 "$url_a/keys/db/far/key"
+move db/far/ "$url_a" "$url_b"
+check "a copy of a prefix that spans shards fails" fails imports "$copy"
+has said 'the output is incomplete'
+ask 404 "$url_a/keys/test/db/near"
+stop TERM a
+stop TERM b
 finish
