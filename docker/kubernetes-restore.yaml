@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-# An idle pod with the backups, in which you run `aryavarth restore`. See docs/operate/KUBERNETES.md.
+# An idle pod with the backups, in which you run `aryavarth restore`. See KUBERNETES.md.
 apiVersion: v1
 kind: Pod
 metadata:

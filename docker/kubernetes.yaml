@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-# A cluster of three pods. docs/operate/KUBERNETES.md says how to make its image and its Secret, and how to
+# A cluster of three pods. KUBERNETES.md says how to make its image and its Secret, and how to
 # run it. Clients in the same namespace use http://aryavarth:8080.
 apiVersion: v1
 kind: Service

@@ -23,7 +23,8 @@ has_whole_manual() (
 		for path in "${paths[@]}"; do
 			compgen -G "${path%/}" >/dev/null || echo "the manual names $path in vain"
 		done
-		for path in {backup,archive,worker}.sh redis-export.{sh,lua} nginx.conf haproxy.cfg \
+		for path in {backup,archive,worker,redis-export}.sh redis-export.lua \
+			nginx.conf haproxy.cfg \
 			monitoring-{dashboard.json,fail2ban.conf,goaccess.conf,rules.yaml}; do
 			[[ -s $path ]] || echo "$path is not at its released path"
 		done

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: the files and headings that the docs name exist. README.md links to each page, and has the
-# figures of BENCHMARKS.md. INSTALL.md has the libraries of configure.ac, and the manifests and the
-# clients have its version. A search finds the field's words. Prose has at most 100 columns, no page
-# has "Details", and no guide names a test or an older version.
+# Promise: the files and headings that the docs name exist. README.md links to each page, and has
+# the figures of BENCHMARKS.md. INSTALL.md has the libraries of configure.ac, and the manifests and
+# the clients have its version. A search finds the field's words. Prose has at most 100 columns, no
+# page has "Details", and no guide names a test or an older version.
 # Tier: plain
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
