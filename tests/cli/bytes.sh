@@ -33,11 +33,11 @@ check "and the limit is named" grep -q 1048576 err
 # From a pipe, too.
 printf 'by a pipe' | "$aryavarth" set piped - || fail "set from a pipe"
 expect 0 get piped
-printed 'by a pipe'
+assert_stdout 'by a pipe'
 
 expect 0 set empty ''
 expect 0 get empty
-printed ''
+assert_stdout ''
 check "an empty value is not a miss" [ ! -s "$work/err" ]
 
 newline_key=$(printf 'two\nlines')

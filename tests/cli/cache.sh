@@ -31,7 +31,7 @@ refused() {
 	wanted=$1 pattern=$2
 	shift 2
 	expect "$wanted" serve --dir storea --listen 127.0.0.1:0 "$@"
-	complained "$pattern"
+	assert_stderr "$pattern"
 }
 
 # ---- Only a cache becomes a cache ----

@@ -31,7 +31,7 @@ check_all() {
 	while [ $n -lt $keys ]; do
 		n=$((n + 1))
 		expect 0 get "key$n"
-		printed "value $n of round $round"
+		assert_stdout "value $n of round $round"
 	done
 }
 check_all

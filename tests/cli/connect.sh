@@ -20,7 +20,7 @@ down=http://$host:1
 each() {
 	expect 0 set a/1 one "$@"
 	expect 0 get a/1 "$@"
-	printed one
+	assert_stdout one
 	for command in list stats export compact health places 'watch --after 0 --limit 1' \
 		'undo --at 0s --dry-run'; do
 		# shellcheck disable=SC2086 # these are words
@@ -38,7 +38,7 @@ check "set from a pipe" sh -c "cat large | '$aryavarth' set b/large - --server $
 expect 0 get b/large --server "$down,$server_url"
 check "the value is whole" cmp large out
 expect 3 get b/large --server "$down,${down%1}2"
-complained "$down: .*; also failed: ${down%1}2\$"
+assert_stderr "$down: .*; also failed: ${down%1}2\$"
 expect 0 move b/ --server "$down,$server_url" --to "$other"
 expect 0 places --server "$down,$server_url"
 check "places has asked the other shard" grep -q " 1  $other .*b/" out
@@ -86,17 +86,17 @@ ARYAVARTH_TOKEN_FILE=good
 
 # --after reset
 expect 0 watch a/ --after reset --limit 2
-printed 'reset a/\nset a/2\n'
+assert_stdout 'reset a/\nset a/2\n'
 expect 0 watch a/ --after 9007199254740991 --limit 2
-printed 'reset a/\nset a/2\n'
+assert_stdout 'reset a/\nset a/2\n'
 expect 3 watch a/ --after reset --exec false
-complained 'to begin again: --after reset'
+assert_stderr 'to begin again: --after reset'
 for store in "--server=$server_url" --dir=local; do
 	expect 0 export --changes --after now "$store"
 	id=$(jq .store out)
 	expect 0 export --changes --after reset --store "$id" "$store"
 	check "$store: Reset, keys, Mark" [ "$(jq -r .cmd out | uniq | xargs)" = 'Reset Set Mark' ]
 	expect 3 export --changes --after reset --store $((id + 1)) "$store"
-	printed ''
+	assert_stdout ''
 done
 finish

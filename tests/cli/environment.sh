@@ -10,20 +10,20 @@ export ARYAVARTH_DIR="$work/from-environment"
 expect 0 set where environment
 expect 0 set where flag --dir from-flag
 expect 0 get where
-printed 'environment'
+assert_stdout 'environment'
 expect 0 get where --dir=from-flag
-printed 'flag'
+assert_stdout 'flag'
 check "the default was not used" [ ! -e data ]
 ARYAVARTH_DIR=
 expect 0 set where default
 check "an empty variable is none" [ -d data/logs ]
 unset ARYAVARTH_DIR
 expect 0 get where
-printed 'default'
+assert_stdout 'default'
 
 export ARYAVARTH_MAX_VALUE_BYTES=none
 expect 2 set k v
-complained ARYAVARTH_MAX_VALUE_BYTES
+assert_stderr ARYAVARTH_MAX_VALUE_BYTES
 expect 0 get where
 ARYAVARTH_MAX_VALUE_BYTES=2
 expect 2 set k abc
@@ -36,28 +36,28 @@ cr=$(printf '\r')
 export ARYAVARTH_DIR="data$cr" ARYAVARTH_MAX_VALUE_BYTES="1k$cr" ARYAVARTH_SERVER="$cr"
 expect 0 set where crlf
 expect 0 get where --dir data
-printed 'crlf'
+assert_stdout 'crlf'
 serve
 export ARYAVARTH_SERVER="$server_url$cr" ARYAVARTH_TOKEN="$cr" ARYAVARTH_TOKEN_FILE="$cr"
 expect 0 get where
-printed 'crlf'
+assert_stdout 'crlf'
 stop_server TERM
 unset ARYAVARTH_SERVER ARYAVARTH_TOKEN ARYAVARTH_TOKEN_FILE ARYAVARTH_MAX_VALUE_BYTES
 # A store that has the CR in its name stays in use.
 expect 0 set where old --dir "data$cr"
 expect 0 get where
-printed 'old'
+assert_stdout 'old'
 unset ARYAVARTH_DIR
 
 # start_with NAME=VALUE...: starts a server outside the tests, which ends after its warnings.
 start_with() {
 	exits 2 env -u ARYAVARTH "$@" "$aryavarth" serve --tls-cert missing 2>err
-	complained 'both --tls-cert and --tls-key'
+	assert_stderr 'both --tls-cert and --tls-key'
 }
 # is_ignored NAME HINT: the server warns of the variable, and does not log its value.
 is_ignored() {
 	start_with "ARYAVARTH_$1=secret"
-	complained "level=warn event=variable_ignored name=\"ARYAVARTH_$1\" hint=\".*$2"
+	assert_stderr "level=warn event=variable_ignored name=\"ARYAVARTH_$1\" hint=\".*$2"
 	check "the value of $1 is not logged" [ "$(count secret err)" -eq 0 ]
 }
 # are_fine NAME=VALUE...: the server warns of none of them.
@@ -73,9 +73,9 @@ is_ignored CERT_PATH 'ARYAVARTH_TLS_CERT?'
 is_ignored TTL 'ARYAVARTH_DEFAULT_TTL?'
 for name in aryavarth_tokens ARYAVRTH_TOKENS "$(printf '\357\273\277')ARYAVARTH_TOKENS"; do
 	start_with "$name=secret"
-	complained 'variable_ignored .*did you mean ARYAVARTH_TOKENS?'
+	assert_stderr 'variable_ignored .*did you mean ARYAVARTH_TOKENS?'
 done
-complained 'byte order mark'
+assert_stderr 'byte order mark'
 are_fine ARYA_TOKENS=x ARYAVARTH_=
 is_ignored PORT 'ARYAVARTH_LISTEN?'
 is_ignored DATA_DIR 'ARYAVARTH_DIR?'
@@ -107,5 +107,5 @@ stop_server TERM
 
 export ARYAVARTH_LISTEN=0.0.0.0:0
 expect 2 serve --dir data
-complained 'insecure'
+assert_stderr 'insecure'
 finish

@@ -40,7 +40,7 @@ check "the hint file has all keys" cmp out exported
 
 before=$(date -u +%Y-%m-%dT%H:%M:%S.%3NZ)
 expect 0 rm --prefix k/ --max-key-bytes 4K --memory-bytes 16M
-printed 'deleted 4000\n'
+assert_stdout 'deleted 4000\n'
 expect 0 export --prefix k/ --at "$before" --memory-bytes 16M
 check "the changed keys are collected in several passes" cmp out exported
 finish

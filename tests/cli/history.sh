@@ -73,6 +73,6 @@ check "it goes in time" wait_for is_over
 check "and not early" dropped_early 0
 stop_server TERM
 expect 0 get key
-printed 'fifth value'
+assert_stdout 'fifth value'
 
 finish

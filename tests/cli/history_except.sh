@@ -41,7 +41,7 @@ stop_server TERM
 expect 0 compact
 check "compact inherits the option" fails grep -rq busy/ data/history
 expect 0 undo --dry-run --at "$first"
-complained "below 'busy/' are left out"
+assert_stderr "below 'busy/' are left out"
 
 serve --dir data --tokens tokens
 send root "keys/n:1?at=$first"
@@ -60,7 +60,7 @@ send ann "changes?undo=$first"
 has reply '^Aryavarth-History-Except: busy/$'
 
 expect 0 undo --server "$server_url" --token-file root --at "$first"
-complained "below 'n:' are left out"
+assert_stderr "below 'n:' are left out"
 send root keys/quiet
 has reply '^first'
 send root keys/n:1

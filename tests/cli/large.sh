@@ -68,7 +68,7 @@ is_stored large value
 
 # A value in parts is listed, replaced and removed as any other.
 expect 0 list
-printed 'k1048576\nk1048577\nk2097152\nk5242883\nlarge\n'
+assert_stdout 'k1048576\nk1048577\nk2097152\nk5242883\nlarge\n'
 set_from 0 k1048577 "v$((2 * mib))"
 is_stored k1048577 "v$((2 * mib))"
 expect 0 rm k2097152
@@ -78,7 +78,7 @@ expect 0 verify
 # Too long: by a byte, by a lot, by any size of the store's parts.
 before=$(stat_of live_bytes)
 set_from 2 long value --max-value-bytes $((large - 1))
-complained "standard input has more than $((large - 1)) bytes (--max-value-bytes)"
+assert_stderr "standard input has more than $((large - 1)) bytes (--max-value-bytes)"
 set_from 2 long value --max-value-bytes 1000
 set_from 0 long value --max-value-bytes $large
 expect 0 rm long
@@ -120,7 +120,7 @@ sed 's/"upload":[0-9]*/"upload":N/' out | cmp -s - all.wanted || fail "exports d
 expect 0 export --prefix k5
 grep -v '"part":1,' out >lacking
 expect 3 import --dir lacking lacking
-complained 'nothing was applied'
+assert_stderr 'nothing was applied'
 check "no store was made" [ ! -e lacking/logs ]
 # The logs themselves are such lines, too.
 expect 0 import --dir logs data/logs/*.log
@@ -138,17 +138,18 @@ cat >begun <<'END'
 END
 printf '{"cmd":"Set","key":"big","value":"small"}\n{"cmd":"Rm","key":"gone"}\n' >ended
 expect 3 import --dir replaced begun
-complained '^aryavarth: begun, line 3: the parts of its value have not all .*; nothing was applied$'
+assert_stderr \
+	'^aryavarth: begun, line 3: the parts of its value have not all .*; nothing was applied$'
 expect 0 import --dir replaced begun ended
 expect 0 get big --dir replaced
-printed small
+assert_stdout small
 expect 1 get gone --dir replaced
 status=0
 "$aryavarth" import --dir replaced - <begun >out 2>err || status=$?
 check "a pipe that ends too soon is told" [ $status -eq 3 ]
-complained '^aryavarth: -, line 3: the parts'
+assert_stderr '^aryavarth: -, line 3: the parts'
 expect 0 get big --dir replaced
-printed before
+assert_stdout before
 # The server writes each part by itself, so the first log ends before the last part of `big`.
 serve --dir rotated --durability never --rotate-bytes 4MiB --batch-bytes-max 64KiB
 for value in big keep1 keep2 keep3; do
@@ -165,7 +166,7 @@ check "and dropped the first" [ "$(cat rotated/logs/*.log | count "${upload}0,")
 # shellcheck disable=SC2046 # names without spaces
 expect 0 import --dir compacted $(ls -v rotated/logs/*.log)
 expect 0 get big --dir compacted
-printed small
+assert_stdout small
 
 # A server gives it out a part at a time.
 serve --dir data --max-value-bytes $((large * 3 / 2))
@@ -213,7 +214,7 @@ end_process KILL $setter
 exec 3>&-
 expect 1 get cut --server "$server_url"
 cat value value | set_from 2 long /dev/stdin --server "$server_url"
-complained 'Value too large'
+assert_stderr 'Value too large'
 expect 1 get long --server "$server_url"
 
 # One that takes a large value slowly keeps its value, whatever becomes of the key.

@@ -10,15 +10,15 @@ for key in b a/2 a/10 a/1 c Z 'ab'; do
 	expect 0 set "$key" value
 done
 expect 0 list
-printed 'Z\na/1\na/10\na/2\nab\nb\nc\n'
+assert_stdout 'Z\na/1\na/10\na/2\nab\nb\nc\n'
 expect 0 list --prefix a/
-printed 'a/1\na/10\na/2\n'
+assert_stdout 'a/1\na/10\na/2\n'
 expect 0 list --limit 2
-printed 'Z\na/1\n'
+assert_stdout 'Z\na/1\n'
 expect 0 list --prefix=a/ --limit=1
-printed 'a/1\n'
+assert_stdout 'a/1\n'
 expect 0 list --prefix nothing
-printed ''
+assert_stdout ''
 expect 0 rm a/10
 expect 0 list --prefix a/ --json
 check "JSON has key and seq" grep -Eq '^\{"key":"a/1","seq":[0-9]+\}$' "$work/out"
@@ -59,9 +59,9 @@ check "a text goes on" \
 	[ "$(curl -qsSf -H 'Accept: text/plain' "$server_url/keys?contains=c")" = c/dB ]
 search() {
 	expect 0 list "$1" --contains DB
-	printed 'a/Db\nc/dB\n'
+	assert_stdout 'a/Db\nc/dB\n'
 	expect 0 list "$1" --contains db --limit 1
-	printed 'a/Db\n'
+	assert_stdout 'a/Db\n'
 	expect 2 rm "$1" --prefix a --contains x
 }
 search "--server=$server_url"

@@ -12,11 +12,11 @@ for words in 'get k' 'set k v' 'rm k' list stats compact verify export 'import -
 	'serve --listen 127.0.0.1:0'; do
 	# shellcheck disable=SC2086
 	expect 3 $words --dir "$work/store"
-	printed ''
-	complained "\\b$server_pid\\b"
+	assert_stdout ''
+	assert_stderr "\\b$server_pid\\b"
 done
 expect 3 get k --dir "$work/store"
-complained '--server URL'
+assert_stderr '--server URL'
 cksum "$work"/store/logs/* >"$work/after"
 check "those refused change nothing" cmp "$work/before" "$work/after"
 check "the server still answers" curl -sf "$server_url/readyz" -o "$work/ready"
@@ -26,11 +26,11 @@ expect 0 set k v --dir "$work/store"
 # refused: a second server and a reader are, by whatever way they come; the first one is named.
 refused() {
 	expect 3 serve --listen 127.0.0.1:0 --dir "$1"
-	complained "$named"
+	assert_stderr "$named"
 	expect 3 get k --dir "$1"
-	complained "$named"
+	assert_stderr "$named"
 	expect 3 verify --dir "$1"
-	complained "$named"
+	assert_stderr "$named"
 }
 
 # The lock holds without its file, with another one in its place, and by another path.
@@ -49,7 +49,7 @@ refused "$work/moved"
 check "the server goes on" curl -sf -X PUT --data-binary new "$server_url/keys/k" -o "$work/reply"
 stop_server TERM
 expect 0 get k --dir "$work/moved"
-printed 'new'
+assert_stdout 'new'
 mv "$work/moved" "$work/store"
 
 # A script may lock the outer folder itself, to wait for its turn.
@@ -63,5 +63,5 @@ expect 0 set k v --dir "$work/store"
 serve --dir "$work/store"
 stop_server KILL
 expect 0 get k --dir "$work/store"
-printed 'v'
+assert_stdout 'v'
 finish

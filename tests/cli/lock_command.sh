@@ -33,11 +33,11 @@ succeed() {
 # ---- As a shell would ----
 
 expect 7 lock job -- sh -c 'echo "$@"; exit 7' sh --help --ttl -- 'a b'
-printed '--help --ttl -- a b\n'
+assert_stdout '--help --ttl -- a b\n'
 expect 137 lock job -- sh -c 'kill -9 $$'
 expect 141 lock job -- sh -c 'kill -PIPE $$'
 expect 127 lock job -- ./missing
-complained "cannot run './missing'"
+assert_stderr "cannot run './missing'"
 expect 126 lock job -- "$work"
 check "the lock is released" is_free job
 expect 0 lock -- '-a b/../?' -- "$aryavarth" get -- '-a b/../?.lock'
@@ -65,14 +65,14 @@ check "the command handles Ctrl-C" [ "$(cat line)" = typed ]
 
 fenced='curl -s -o /dev/null -w %{http_code} -X PUT -d v "$ARYAVARTH_SERVER/keys/job?fence&ID=$id"'
 expect 0 lock job -- sh -c "id=\$ARYAVARTH_LOCK_ID; echo \$id \$ARYAVARTH_LOCK_SEQ >first; $fenced"
-printed 201
+assert_stdout 201
 expect 0 lock job -- sh -c "read id seq <first; [ \$ARYAVARTH_LOCK_SEQ -gt \$seq ] && $fenced"
-printed 409
+assert_stdout 409
 
 hold signal 60 'trap ": >usr1" USR1; trap "exit 9" TERM; waits() { "$@" & until wait; do :; done; }
 	alias setsid="waits setsid"'
 expect 1 lock --wait 0 signal -- touch ran
-complained 'Lock is held: signal'
+assert_stderr 'Lock is held: signal'
 kill -USR1 $holder
 check "a signal reaches the command" wait_for test -e usr1
 kill $holder
@@ -91,7 +91,7 @@ done
 check "each contender has run alone" [ "$(cat count)" = 6 ]
 
 expect 3 lock job -- "$aryavarth" rm job.lock
-complained 'lock lost'
+assert_stderr 'lock lost'
 
 # The proxy loses the responses to the first acquisition and the first release.
 python3 "$top/tests/lib/lossy_proxy.py" "${server_url#http://}" proxy >lost &

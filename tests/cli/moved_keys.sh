@@ -16,16 +16,16 @@ expect 0 set --server "$url_a" p/away/n 1
 move p/away/ "$url_a" "$url_b"
 
 expect 0 incr --server "$url_a" p/away/n
-printed '2\n'
+assert_stdout '2\n'
 expect 0 expire --server "$url_a" p/away/n 1h
 expect 0 stat --server "$url_a" p/away/n
 check "stat shows the expiry" grep -q '^expires 2' out
 expect 0 list --server "$url_a" p/ --values
-printed 'p/away/n\t2\np/here\t1\n'
+assert_stdout 'p/away/n\t2\np/here\t1\n'
 expect 0 rm --server "$url_a" --dry-run --all
-printed 'would delete p/away/n\nwould delete p/here\n'
+assert_stdout 'would delete p/away/n\nwould delete p/here\n'
 expect 0 rm --server "$url_b" --dry-run p/away/n p/here
-printed 'would delete p/away/n\nwould delete p/here\n'
+assert_stdout 'would delete p/away/n\nwould delete p/here\n'
 expect 0 places --server "$url_a" --json
 equals "the owners" "$(jq -c '[.ok, (.prefixes[] | .prefix, .server), .prefixes[1].keys]' out)" \
 	"[true,\"\",\"$url_a\",\"p/away/\",\"$url_b\",1]"
@@ -33,21 +33,21 @@ equals "the shards" "$(jq '[.prefixes[] | .shard, [.server]] == [.shards[] | .id
 	all(.shards[]; .bytes > 0 and .free_bytes > 0 and .spare == false)' out)" true
 expect 2 places --server "$url_a" --json --repair
 expect 0 rm --server "$url_a" --prefix p/away/
-printed 'deleted 1\n'
+assert_stdout 'deleted 1\n'
 
 # refused WORDS...: each command fails, and prints nothing.
 refused() {
 	for words; do
 		# shellcheck disable=SC2086 # these are words
 		expect 3 $words "$place"
-		printed ''
+		assert_stdout ''
 	done
 }
 place=--server=$url_a
 refused 'get p/here p/away/n'
 expect 0 set --server "$url_a" p/away/n 1
 expect 0 rm --server "$url_b" --prefix p/
-printed 'deleted 2\n'
+assert_stdout 'deleted 2\n'
 expect 0 set --server "$url_a" p/here 1
 expect 0 set --server "$url_a" p/away/n 1
 expect 0 rm --server "$url_a" p/here p/away/n

@@ -12,7 +12,7 @@
 shows() {
 	comparable out >shown
 	mv shown out
-	printed "$1"
+	assert_stdout "$1"
 }
 
 cd "$work" || exit 1
@@ -45,8 +45,8 @@ shows 'seq N\nsize 3\ntype text/plain\nencoding none\nmodified TIME\nexpires TIM
 both 0 stat --json 'b &=+'
 shows "$b}\\n"
 both 1 stat x
-printed ''
-complained '^Key not found: x$'
+assert_stdout ''
+assert_stderr '^Key not found: x$'
 
 # The limits: the number of keys, the size of a value, and the size of the page.
 # shellcheck disable=SC2046 # these are words
@@ -54,11 +54,11 @@ both 1 get a $(seq 999)
 shows "$a"
 # shellcheck disable=SC2046
 both 2 get a $(seq 1000)
-complained 'at most 1000 keys'
+assert_stderr 'at most 1000 keys'
 for format in user/%05g user/%0100g; do
 	# shellcheck disable=SC2046
 	expect 2 get --server "$server_url" $(seq -f $format 600)
-	complained 'max-target-bytes); name fewer keys'
+	assert_stderr 'max-target-bytes); name fewer keys'
 done
 expect 0 help get
 check "the help names the URL limit" grep -q -e --max-target-bytes out
@@ -68,13 +68,13 @@ both 0 set full -
 both 0 get a full
 check "a value of 1 MiB is in its line" [ "$(wc -c <out)" -gt 1048576 ]
 both 2 get full a
-printed ''
+assert_stdout ''
 echo >>value
 input=value
 both 0 set large -
 both 3 get large x a
 shows '{"key":"large","seq":N,"size":1048577,"modified":"TIME"}\n'"$a"
-complained '^Value left out .*: large$'
+assert_stderr '^Value left out .*: large$'
 check "the server's client says the same" cmp -s remote.err err
 both 0 stat large
 check "stat needs no value" grep -qx 'size 1048577' out

@@ -82,7 +82,7 @@ if strace -o trace true 2>/dev/null; then
 	LSAN_OPTIONS=detect_leaks=0 strace -qq -o trace -P "$work/full" \
 		-e inject=close:error=ENOSPC "$aryavarth" get key >full 2>err || status=$?
 	check "a disk that is full at the close ends with 3, not $status" [ $status -eq 3 ]
-	complained 'cannot write to standard output'
+	assert_stderr 'cannot write to standard output'
 fi
 
 # Standard output that is closed: no file of the store may be taken for it.
@@ -94,7 +94,7 @@ status=0
 "$aryavarth" set other value >&- 2>&- <&- || status=$?
 check "set needs no streams" [ $status -eq 0 ]
 expect 0 get key
-printed 'value'
+assert_stdout 'value'
 expect 0 get other
-printed 'value'
+assert_stdout 'value'
 finish

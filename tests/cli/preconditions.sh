@@ -15,17 +15,17 @@ serve --dir remote
 
 both 0 set --if-match 0 k first
 both 1 set --if-match 0 k second
-complained '^Key exists: k$'
+assert_stderr '^Key exists: k$'
 both 1 set --if-match 999 k second
-complained '^Revision does not match: k$'
+assert_stderr '^Revision does not match: k$'
 both 1 set --if-match 999 missing v
 both 1 rm --if-match 999 k
 both 1 rm --if-match 0 k
 both 0 get --stale k
-printed first
+assert_stdout first
 both 0 set --if-match @k k second
 both 0 get k
-printed second
+assert_stdout second
 expect 0 set --dir local --if-match "\"$(seq_at --dir=local k)\"" k quoted
 for seq in x -1 1.5 '' '*' 18446744073709551615; do
 	both 2 set --if-match "$seq" k v
@@ -43,7 +43,7 @@ check "the large value is stored" cmp -s large out
 both 0 rm --if-match @k k
 both 1 get k
 both 1 rm --if-match 0 k
-complained '^Key not found: k$'
+assert_stderr '^Key not found: k$'
 
 # By prefix, with more keys than the importer has in flight.
 seq 2500 | sed 's/.*/{"cmd":"Set","key":"a \&\/&","value":""}/' >lines
@@ -55,15 +55,15 @@ for words in '' '--prefix=' 'b --prefix=b' 'b --all' '--prefix=b --if-match=1'; 
 	both 2 rm $words
 done
 both 0 rm --prefix 'a &/'
-printed 'deleted 2500\n'
+assert_stdout 'deleted 2500\n'
 both 0 rm --prefix 'a &/' --all
-printed 'deleted 0\n'
+assert_stdout 'deleted 0\n'
 both 0 list --stale
-printed 'a &\nb\n'
+assert_stdout 'a &\nb\n'
 both 0 rm --prefix '' --all
-printed 'deleted 2\n'
+assert_stdout 'deleted 2\n'
 both 0 list
-printed ''
+assert_stdout ''
 both 0 get --versions --stale b
 check "the history has the delete" grep -q '"cmd":"Rm"' out
 stop_server TERM
@@ -75,18 +75,18 @@ expect 0 set --dir remote p/other v
 serve --dir remote --tokens tokens
 part="http://part:$(cat token)@${server_url#http://}"
 expect 3 rm --prefix p/ --server "$part"
-complained 'keys with this prefix may be left.*keys deleted: 1$'
+assert_stderr 'keys with this prefix may be left.*keys deleted: 1$'
 expect 3 rm --all --server "$part"
-complained 'keys with this prefix may be left.*keys deleted: 0$'
+assert_stderr 'keys with this prefix may be left.*keys deleted: 0$'
 expect 0 rm --prefix p/mine/ --server "$part"
-printed 'deleted 0\n'
+assert_stdout 'deleted 0\n'
 stop_server TERM
 
 # Only rm refuses a second prefix.
 expect 2 rm --dir remote --prefix q --prefix p/
-complained 'rm takes one --prefix'
+assert_stderr 'rm takes one --prefix'
 expect 0 list --dir remote --prefix q --prefix p/
-printed 'p/other\n'
+assert_stdout 'p/other\n'
 
 # Whoever has named no directory is told of a new store, also in a script.
 expect 0 set --dir named k v
@@ -97,11 +97,11 @@ for words in 'set k v' 'incr n' 'import lines' 'restore saved'; do
 	rm -rf data
 	# shellcheck disable=SC2086
 	expect 0 $words
-	complained 'created a new store in ./data; .*--server'
+	assert_stderr 'created a new store in ./data; .*--server'
 done
 expect 0 set k v
 check "an existing store is no surprise" [ ! -s err ]
 rm -rf data/*
 expect 0 set k v
-complained 'created a new store'
+assert_stderr 'created a new store'
 finish

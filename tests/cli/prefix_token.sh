@@ -53,7 +53,7 @@ ask 200 -u "$root" "$url_b/changes"
 cp body backup
 expect 0 import --dir restored backup
 expect 0 get --dir restored a/high
-printed high
+assert_stdout high
 ask 200 -u "$root" --data-binary @backup "$url_b/changes"
 start d --tokens tokens --durability never
 move a/ "$(with "$root" "$url_b")" "$(with "$root" "$url_d")"
@@ -108,7 +108,7 @@ cp body backup
 check "the backup is whole" grep -q '"Mark","store":[0-9]*,"crc"' backup
 expect 0 import --dir healed backup
 expect 0 list --dir healed
-printed 'a/high\nother\n'
+assert_stdout 'a/high\nother\n'
 start f --tokens tokens --durability never
 move a/ "$(with "$root" "$url_e")" "$(with "$root" "$url_f")"
 # Without the key, the backups of the first store are right again.

@@ -82,10 +82,10 @@ is_full ann POST changes -d "[$(set_of p/ann/5),$(rm_of p/ann/3)]"
 
 as_ann=http://x:ann@${url#http://}
 expect 3 set --server "$as_ann" p/ann/5 1
-complained 'Quota exceeded: .*(keys=3); delete some'
+assert_stderr 'Quota exceeded: .*(keys=3); delete some'
 set_of p/ann/5 >lines
 expect 3 import --server "$as_ann" lines
-complained 'Quota exceeded: .*(keys=3); delete some'
+assert_stderr 'Quota exceeded: .*(keys=3); delete some'
 
 gets 200 ann DELETE 'keys?prefix=p/ann/'
 # A limit from a header counts only the caller's keys, so it tells nothing about others.

@@ -17,24 +17,24 @@ at() {
 
 serve --dir data --max-value-bytes 4MiB
 at 0 set key1 value1
-printed ''
+assert_stdout ''
 check "set says nothing" [ ! -s err ]
 at 0 get key1
-printed 'value1'
+assert_stdout 'value1'
 check "get says nothing else" [ ! -s err ]
 at 0 set key1 value2
 at 0 get key1
-printed 'value2'
+assert_stdout 'value2'
 at 0 rm key1
-printed ''
+assert_stdout ''
 at 1 get key1
-printed ''
-complained '^Key not found: key1$'
+assert_stdout ''
+assert_stderr '^Key not found: key1$'
 at 1 rm key1
-printed ''
-complained '^Key not found: key1$'
+assert_stdout ''
+assert_stderr '^Key not found: key1$'
 at 1 get ''
-complained '^Key not found: $'
+assert_stderr '^Key not found: $'
 at 2 set '' value
 at 2 rm ''
 check "no directory is made" [ "$(ls -d data*)" = data ]
@@ -50,7 +50,7 @@ for file in nothing odd random; do
 done
 at 0 set empty ''
 at 0 get empty
-printed ''
+assert_stdout ''
 status=0
 "$aryavarth" set unread - --server "$server_url" <&- 2>err || status=$?
 check "closed standard input ends with 3, not $status" [ $status -eq 3 ]
@@ -80,17 +80,17 @@ check "a NUL gets into a key" [ "$(curl -s "$server_url/keys/a%00b")" = NUL ]
 
 # What the server refuses, as a directory would: nothing was done, and the words are to blame.
 at 2 set "$long_key"1 value
-complained 'Key too long: .*1025'
+assert_stderr 'Key too long: .*1025'
 head -c 4194305 /dev/zero >large
 status=0
 "$aryavarth" set large - --server "$server_url" <large 2>err || status=$?
 check "a value too large ends with 2, not $status" [ $status -eq 2 ]
-complained 'Value too large: .*4194304'
+assert_stderr 'Value too large: .*4194304'
 at 1 get large
 for key in . .. a/.. ../a a/./b a/../b; do
 	at 0 set "$key" "value of $key"
 	at 0 get "$key"
-	printed "value of $key"
+	assert_stdout "value of $key"
 	at 0 rm "$key"
 	at 1 get "$key"
 done
@@ -121,9 +121,9 @@ check "stats --json has what GET /stats has" cmp printed-names served-names
 # First come, first served.
 at 0 set --if-absent first come
 at 1 set --if-absent first served
-complained '^Key exists: first$'
+assert_stderr '^Key exists: first$'
 at 0 get first
-printed 'come'
+assert_stdout 'come'
 at 0 rm first
 
 # What a server cannot do.
@@ -160,25 +160,25 @@ serve --dir data --max-value-bytes 4MiB --listen 127.0.0.1:0
 expect 0 get empty --server "$server_url/"
 expect 0 get empty --server="$server_url///"
 expect 3 get empty --server "$server_url/elsewhere"
-complained '/elsewhere: No such resource'
+assert_stderr '/elsewhere: No such resource'
 expect 3 get empty --server "https://${server_url#http://}"
 expect 0 get empty --server "${server_url#http://}"
 expect 0 --server "${server_url##*:}" get empty
 for url in '' host ftp://localhost "$server_url?a" "$server_url#a" http:// \
 	http://user:secret@localhost:x; do
 	expect 2 get empty --server "$url"
-	complained '--server takes http://'
+	assert_stderr '--server takes http://'
 	check "$url is not repeated" [ "$(count secret err)" -eq 0 ]
 done
 at 2 get empty --dir data
-complained '--dir and --server'
+assert_stderr '--dir and --server'
 for option in --durability=never --rotate-bytes=512 --disk-reserve-bytes=1 --max-key-bytes=1 \
 	--max-value-bytes=1 --compact-stale-bytes=0; do
 	at 2 set k v $option
-	complained "^aryavarth: set: ${option%%=*} does not apply to a server"
+	assert_stderr "^aryavarth: set: ${option%%=*} does not apply to a server"
 done
 expect 2 get k --dir data --timeout-ms 1
-complained 'does not apply to a directory'
+assert_stderr 'does not apply to a directory'
 at 0 get empty --timeout-ms 20000
 # A value may take longer than that, as long as it gets on.
 head -c 4000000 /dev/zero | "$aryavarth" set long - --server "$server_url"
@@ -196,23 +196,23 @@ export ARYAVARTH_ROTATE_BYTES=none
 expect 0 set where server
 check "the server goes before the directory" [ ! -e other ]
 expect 0 get where
-printed server
+assert_stdout server
 unset ARYAVARTH_ROTATE_BYTES
 expect 0 set where directory --dir there
 expect 0 get where --dir there
-printed directory
+assert_stdout directory
 expect 3 get where --server http://127.0.0.1:1
-complained 'http://127.0.0.1:1: '
+assert_stderr 'http://127.0.0.1:1: '
 ARYAVARTH_SERVER=
 expect 0 set where other
 expect 0 get where --dir other
-printed other
+assert_stdout other
 unset ARYAVARTH_DIR ARYAVARTH_SERVER
 
 # A server that is about to end serves on; one that has ended does not.
 stop_server TERM
 expect 0 get where
-printed server
+assert_stdout server
 expect 0 stats
 sed 's/ .*//' out | cmp - remote-names || fail "stats has the same lines for both"
 expect 0 compact
@@ -222,8 +222,8 @@ server_url=http://127.0.0.1:1
 for words in 'get k' 'set k v' 'rm k' stats compact; do
 	# shellcheck disable=SC2086
 	at 3 $words
-	printed ''
-	complained "^aryavarth: $server_url: .*onnect"
+	assert_stdout ''
+	assert_stderr "^aryavarth: $server_url: .*onnect"
 	check "$words takes one line to say it" [ "$(wc -l <err)" -eq 1 ]
 done
 serve --dir data --shutdown-delay-ms 60000
@@ -231,7 +231,7 @@ kill -s TERM "$server_pid"
 check "it says that it is stopping" wait_for grep -q event=stopping serve
 at 0 set late value
 at 0 get late
-printed value
+assert_stdout value
 # A second signal at once would be taken for the first one, and all of the delay waited for.
 sleep 1
 stop_server TERM 1
@@ -239,7 +239,7 @@ stop_server TERM 1
 # A full disk: what is refused is told, and deletes are taken.
 serve --dir data --disk-reserve-bytes 1048576GiB
 at 3 set more value
-complained 'No space left'
+assert_stderr 'No space left'
 at 0 get late
 at 0 rm late
 stop_server TERM
@@ -248,7 +248,7 @@ stop_server TERM
 if [ -e /proc/net/if_inet6 ] && grep -q ' lo$' /proc/net/if_inet6; then
 	serve --dir data --listen '[::1]:0'
 	at 0 get where
-	printed server
+	assert_stdout server
 	stop_server TERM
 fi
 finish

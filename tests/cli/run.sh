@@ -20,10 +20,10 @@ sets() {
 # refused PREFIX PATTERN OPTION...: neither command uses this prefix.
 refused() {
 	expect 3 run "$1" "${@:3}" -- echo started
-	printed ''
-	complained "$2"
+	assert_stdout ''
+	assert_stderr "$2"
 	expect 3 export --format env --prefix "$1" "${@:3}"
-	printed ''
+	assert_stdout ''
 }
 
 {
@@ -41,18 +41,18 @@ expect 0 import --server "$server_url" keys
 
 export A=0 KEPT=kept
 both 0 run app/ prod/ -- printenv A B EMPTY KEPT
-printed '2\ntwo\nlines\n\nkept\n'
-complained 'skipped.*: app/a/b$'
+assert_stdout '2\ntwo\nlines\n\nkept\n'
+assert_stderr 'skipped.*: app/a/b$'
 both 1 run app/ none/ -- echo started
-printed ''
+assert_stdout ''
 both 0 export --prefix app/ --format env
-printed "A=1\nB='two\nlines'\nEMPTY=\n"
+assert_stdout "A=1\nB='two\nlines'\nEMPTY=\n"
 both 0 export --prefix app/ --format json
 equals 'the object' "$(jq -c . out)" '{"A":"1","B":"two\nlines","EMPTY":"","a/b":"3"}'
 
 export ARYAVARTH_SERVER=$server_url
 expect 1 run app -- true
-complained 'final /'
+assert_stderr 'final /'
 expect 2 run app/ true
 expect 2 run app/ prod/ --
 expect 2 export --format yaml
@@ -60,22 +60,22 @@ expect 2 export --format env --changes
 before=$(seq_at "--server=$server_url" prod/A)
 expect 0 set prod/A 3
 expect 0 export --prefix prod/ --format env --at "$before"
-printed 'A=2\n'
+assert_stdout 'A=2\n'
 
 # ---- Values that do not fit ----
 
 refused nul/ 'NUL byte: nul/A'
 refused gzip/ 'Content-Encoding: gzip/A'
 expect 0 run nul/ latin/ -- printenv A
-printed '\351\n'
+assert_stdout '\351\n'
 expect 3 export --prefix latin/ --format json
 expect 3 export --prefix quote/ --format env
-printed ''
-complained ': quote/B$'
+assert_stdout ''
+assert_stderr ': quote/B$'
 check "no message has the value" fails grep -q secret err
 expect 0 run fits/ -- true
 expect 3 run long/ -- true
-complained '128 KiB.*: long/A'
+assert_stderr '128 KiB.*: long/A'
 seq 300000 >large
 ask 201 -T large "$server_url/keys/large/A"
 ask 201 -T large "$server_url/keys/large/B"
@@ -118,7 +118,7 @@ print("event=listening address=%s:%d" % server.server_address)
 server.serve_forever()' "$host"
 await_event mock listening $!
 expect 0 export --server "$(url_in mock)" --prefix prod/ --format env
-printed 'A=4\n'
+assert_stdout 'A=4\n'
 sed -i '$d' changes
 refused prod/ 'aryavarth: ' --server "$(url_in mock)"
 
@@ -128,7 +128,7 @@ start b --durability never
 move app/a/ "$server_url" "$url_b"
 refused app/ 'other shards'
 expect 0 run app/a/ -- printenv b
-printed '3\n'
+assert_stdout '3\n'
 stop TERM b
 stop_server TERM
 refused prod/ "$host"
@@ -138,7 +138,7 @@ refused app/ 'other shards' --dir data
 serve --dir local --tokens tokens
 ARYAVARTH_SERVER=$server_url
 expect 0 run --token-file app.token prod/ -- sh -c 'echo "$A ${ARYAVARTH_TOKEN-none}"'
-printed '2 none\n'
+assert_stdout '2 none\n'
 refused p 'token may not read' --token-file app.token
 stop_server TERM
 finish

@@ -38,7 +38,7 @@ cp -Rp data intact
 
 # An intact store is copied whole, and keeps the numbers of its values.
 expect 0 salvage data copy
-printed 'lines 25\nkeys 4\nlosses 0\n'
+assert_stdout 'lines 25\nkeys 4\nlosses 0\n'
 expect 0 list --json
 cp out wanted-list
 expect 0 list --json --dir copy
@@ -51,26 +51,26 @@ cksum data/logs/* data/WATERMARK >before
 for words in 'get key1' verify; do
 	# shellcheck disable=SC2086
 	expect 3 $words
-	complained "'aryavarth help salvage'"
+	assert_stderr "'aryavarth help salvage'"
 done
 expect 1 salvage data new
 said '^0\.log: damaged from byte [0-9]* to [0-9]*: seq [0-9]* is lost$'
 said '^  perhaps a Set with seq [0-9]* of key key3; the key now has its value of seq [0-9]*$'
 said '^losses 1$'
-complained '^aryavarth: some data is lost, and new has the rest'
+assert_stderr '^aryavarth: some data is lost, and new has the rest'
 cksum data/logs/* data/WATERMARK >after
 check "the damaged store is not changed" cmp before after
 expect 0 get --dir new key3
-printed value3
+assert_stdout value3
 expect 0 get --dir new key2
-printed later2
+assert_stdout later2
 expect 1 get --dir new key4
 expect 0 set --dir new key5 value5
 expect 0 verify --dir new
 
 # What was there before is not called incomplete, and the missing directory is the right one.
 expect 3 salvage data no/such/new
-complained '^aryavarth: cannot create directory no/such/new: No such file or directory$'
+assert_stderr '^aryavarth: cannot create directory no/such/new: No such file or directory$'
 echo text >notes
 expect 3 salvage data notes
 check "nobody is told to remove it" [ "$(count 'remove it' "$work/err")" -eq 0 ]
@@ -82,7 +82,7 @@ damage '"Rm"'
 expect 1 salvage data new
 said 'of key key4; the key now has its value of seq [0-9]*$'
 expect 0 get --dir new key4
-printed value4
+assert_stdout value4
 
 # A value in parts is lost if one part is.
 rm -rf data new
@@ -91,7 +91,7 @@ damage '"part":2,'
 expect 1 salvage data new
 said '^0\.log: part 2 of the large value with seq [0-9]* is lost, and so is the value of key large;'
 expect 0 get --dir new large
-printed small
+assert_stdout small
 
 # The line of a key that was written again is no loss for that key.
 rm -rf data new
@@ -114,18 +114,18 @@ expect 0 get --dir new key8
 
 # What cannot be salvaged, and where.
 expect 2 salvage data new
-complained 'new is not empty'
+assert_stderr 'new is not empty'
 expect 2 salvage data data/new
-complained 'NEW-DIR must not be in DIR'
+assert_stderr 'NEW-DIR must not be in DIR'
 check "nothing is created in DIR" [ ! -e data/new ]
 expect 3 salvage nothing other
-complained 'no store at nothing'
+assert_stderr 'no store at nothing'
 check "nothing is created for no store" [ ! -e other ]
 expect 2 salvage data
-complained 'aryavarth salvage DIR NEW-DIR'
+assert_stderr 'aryavarth salvage DIR NEW-DIR'
 serve --dir copy
 expect 3 salvage copy other
-complained 'stop it first'
+assert_stderr 'stop it first'
 stop_server TERM
 
 # A large part of a log was overwritten, from the middle of a key on. What looks like the rest of
@@ -137,7 +137,7 @@ head -c 70000 /dev/zero | tr '\0' '\377' |
 	dd of=wide/logs/0.log bs=70000 seek=$((place + 3)) oflag=seek_bytes conv=notrunc 2>/dev/null
 expect 1 salvage wide rest
 expect 0 get --dir rest many2000
-printed '2000'
+assert_stdout '2000'
 
 # A store that only may be read.
 if obeys_permissions; then

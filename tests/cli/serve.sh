@@ -8,25 +8,25 @@
 
 for address in 0.0.0.0:0 '[::]:0'; do
 	expect 2 serve --dir "$work/never" --listen "$address"
-	complained 'insecure'
+	assert_stderr 'insecure'
 done
 check "a refused start makes no store" [ ! -e "$work/never" ]
 
 serve --dir "$work/store"
 check "the address is told" [ "$server_url" != http:// ]
 expect 0 health --server "$server_url"
-printed ''
+assert_stdout ''
 check "health says nothing" [ ! -s "$work/err" ]
 expect 0 health --server "$server_url/"
 status=0
 ARYAVARTH_SERVER=$server_url "$aryavarth" health || status=$?
 check "health asks \$ARYAVARTH_SERVER" [ $status -eq 0 ]
 expect 1 health --server "$server_url/nothing-here"
-complained '404'
+assert_stderr '404'
 check "curl stores" curl -sSf -o "$work/put" -X PUT --data-binary hello "$server_url/keys/greeting"
 port=${server_url##*:}
 expect 3 serve --dir "$work/other" --listen "$host:$port"
-complained 'event=listen_failed'
+assert_stderr 'event=listen_failed'
 stop_server TERM
 for event in starting serving stopping stopped; do
 	check "it says once: $event" [ "$(count "event=$event " "$work/serve")" -eq 1 ]
@@ -34,7 +34,7 @@ done
 check "each line begins with the time" [ "$(count -Ev \
 	'^time=[0-9-]{10}T[0-9:]{8}\.[0-9]{3}Z level=[a-z]+ event=' "$work/serve")" -eq 0 ]
 expect 0 get greeting --dir "$work/store"
-printed 'hello'
+assert_stdout 'hello'
 
 serve --dir "$work/store" --insecure --listen 0.0.0.0:0
 stop_server INT
@@ -53,7 +53,7 @@ check "liveness goes on" curl -sf "$server_url/livez" -o "$work/live"
 sleep 0.5
 check "a second signal ends it with 1" stop_server TERM 1
 expect 0 get greeting --dir "$work/store"
-printed 'hello'
+assert_stdout 'hello'
 
 # One that comes again at once, as `timeout` sends it to a process and to its group, is one.
 serve --dir "$work/store" --shutdown-delay-ms 2000
@@ -115,6 +115,6 @@ exec 9<&-
 
 # Nobody listens; nobody answers.
 expect 1 health --server http://127.0.0.1:1 --timeout-ms 2000
-complained 'not ready'
+assert_stderr 'not ready'
 expect 2 health --server ftp://127.0.0.1:1
 finish

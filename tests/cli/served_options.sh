@@ -47,7 +47,7 @@ serve --dir data --history-bytes-max 100
 expect 3 serve --dir data --listen 127.0.0.1:0 --history-bytes-max 1G
 stop_server KILL
 replace fifth
-complained 'history_dropped_early reason=size_limit'
+assert_stderr 'history_dropped_early reason=size_limit'
 
 serve_once
 replace sixth
@@ -61,14 +61,14 @@ serve_once --max-value-bytes 2 --compact-stale-bytes 1
 unset ARYAVARTH_MAX_KEY_BYTES
 expect 0 set "$long" value
 expect 0 get "$long"
-printed value
+assert_stdout value
 expect 0 rm "$long"
 check "a write compacts as early as the server" grep -rqF "$long" data/history
 
 # Without the server's retention nothing is dropped.
 sed -i 's/4096/4095/' data/OPTIONS
 expect 3 compact
-complained 'OPTIONS is damaged'
+assert_stderr 'OPTIONS is damaged'
 expect 0 get key
 serve_once --history 30d
 expect 0 compact

@@ -28,37 +28,37 @@ printf '%s\t%s\n' v/binary '(binary, 2 bytes)' v/empty '' v/large '(large, 11000
 	v/lines 'ä\x0a\x1b[2J' v/minus -5 'v/\xff' odd >rows
 check "each value has one line" diff rows out
 both 3 list v/ --values --json
-complained '^Value left out.*: v/large$'
+assert_stderr '^Value left out.*: v/large$'
 equals "the exact values" "$(jq -sc 'map(.value // .value_b64)' out)" \
 	'["AP8=","",null,"ä\n\u001b[2J","-5","odd"]'
 both 0 list n --values --limit 1050
 check "the pages join up to the limit" cmp out <(seq 1001 2050 | sed 's/.*/n&\t&/')
 expect 0 watch --server "$server_url" --prefix v/m --after 0 --limit 1
-printed 'set v/minus\n'
+assert_stdout 'set v/minus\n'
 
 # Neither a dry run nor a wrong command line deletes anything.
 both 1 rm --dry-run n1001 missing n1002 n1001
-printed 'would delete n1001\nwould delete n1002\n'
-complained '^Key not found: missing$'
+assert_stdout 'would delete n1001\nwould delete n1002\n'
+assert_stderr '^Key not found: missing$'
 both 0 rm --dry-run --if-match @n1001 n1001
 both 1 rm --dry-run --if-match 99999 n1001
-complained '^Revision does not match: n1001$'
+assert_stderr '^Revision does not match: n1001$'
 both 2 rm n1001 n1002 --if-match 1
 both 2 rm n1001 ''
 both 0 rm --dry-run --all
 equals "the keys of a dry run" "$(count '^would delete ' out)" 1106
 
 both 0 rm n1001 n1002 n1001
-printed ''
+assert_stdout ''
 both 1 rm n1003 missing n1004
-complained '^Key not found: missing$'
+assert_stderr '^Key not found: missing$'
 both 0 list n --limit 1
-printed 'n1005\n'
+assert_stdout 'n1005\n'
 
 # Only the server knows its limit for keys, so it refuses after the first delete.
 expect 3 rm --server "$server_url" n1005 "$(printf '%09000d' 0)" n1006
-complained '^Stopped at this key: 000'
+assert_stderr '^Stopped at this key: 000'
 expect 0 list --server "$server_url" n --limit 1
-printed 'n1006\n'
+assert_stdout 'n1006\n'
 stop_server TERM
 finish

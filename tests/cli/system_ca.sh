@@ -37,7 +37,7 @@ is_trusted() {
 }
 is_distrusted() {
 	expect 3 list --server "$owner" "$@"
-	complained 'trusts other certificates'
+	assert_stderr 'trusts other certificates'
 }
 
 # ---- Commands ----

@@ -37,7 +37,7 @@ next_url=$(url_in next)
 check "the directory is what it waits for" grep -q 'event=waiting.*locked by process' next
 check "it is alive" curl -sSf -o live "$next_url/livez"
 expect 1 health --server "$next_url"
-complained 'another process has the directory open'
+assert_stderr 'another process has the directory open'
 check "the old one is ready" "$aryavarth" health --server "$server_url"
 take_over
 check "the value is still there" [ "$(curl -s "$next_url/keys/k")" = old ]
@@ -52,10 +52,10 @@ done
 for words in '--wait-lock 1' ''; do
 	# shellcheck disable=SC2086
 	expect 3 serve --dir store --listen 127.0.0.1:0 $words
-	complained "event=open_failed.*locked by process $server_pid"
+	assert_stderr "event=open_failed.*locked by process $server_pid"
 	# shellcheck disable=SC2086
 	expect 3 serve --dir other --listen "${next_url#http://}" $words
-	complained 'event=listen_failed.*choose another port with --listen'
+	assert_stderr 'event=listen_failed.*choose another port with --listen'
 done
 stop_server TERM
 finish

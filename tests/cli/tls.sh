@@ -47,16 +47,16 @@ serve_tls() {
 
 # Wrong files.
 expect 2 serve --dir data --tls-cert first/tls.crt
-complained 'both --tls-cert and --tls-key'
+assert_stderr 'both --tls-cert and --tls-key'
 expect 2 serve --dir data --tls-cert nothing --tls-key first/tls.key
-complained 'nothing: No such file'
+assert_stderr 'nothing: No such file'
 expect 2 serve --dir data --tls-cert first/tls.crt --tls-key second/tls.key
-complained 'second/tls.key is not the key of the certificate in first/tls.crt'
+assert_stderr 'second/tls.key is not the key of the certificate in first/tls.crt'
 openssl ec -in client.key -aes128 -passout pass:x -out secret.key 2>openssl.log
 expect 2 serve --dir data --tls-cert client.crt --tls-key secret.key
-complained 'secret.key: the key has a passphrase'
+assert_stderr 'secret.key: the key has a passphrase'
 expect 2 serve --dir data --tls-cert first/tls.crt --tls-key first/tls.key --tls-client-ca ca.key
-complained 'ca.key: '
+assert_stderr 'ca.key: '
 check "nothing was created" [ ! -e data ]
 
 iconv -t UTF-16 first/tls.crt >wide.crt
@@ -81,8 +81,8 @@ check "HTTP gets an answer" grep -q '"status":400,"detail":"this port speaks HTT
 
 # The commands.
 expect 3 get --server "$url" large
-complained 'certificate'
-complained '--tls-ca'
+assert_stderr 'certificate'
+assert_stderr '--tls-ca'
 expect 0 get --server "$url" --tls-ca ca.crt large
 check "get prints the value" cmp large out
 ARYAVARTH_TLS_CA=ca.crt
@@ -143,7 +143,7 @@ serve_tls --dir data --listen 0.0.0.0:0 --tls-client-ca ca.crt --access-log
 check "there are fewer connections" grep -q 'event=connections_limited .* files=700' serve
 expect 3 get --server "$url" greeting
 expect 0 get --server "$url" --client-cert client.crt --client-key client.key greeting
-printed 'hello'
+assert_stdout 'hello'
 check "the log has the client" wait_for grep -q 'status=200 .* client=127.0.0.1$' serve
 check "it says who was refused" \
 	grep -q 'event=refused client=127.0.0.1 error="Certificate is required' serve
@@ -151,7 +151,7 @@ sign next-ca stranger
 for option in --tls-ca --client-cert --client-key; do
 	expect 3 get --server "$url" --client-cert client.crt --client-key client.key \
 		$option wide.crt greeting
-	complained 'wide.crt is UTF-16'
+	assert_stderr 'wide.crt is UTF-16'
 done
 # A secret in place of the name of its file is not shown.
 for option in --client-cert --client-key --token-file --tls-cert --tls-key --tokens; do
@@ -160,7 +160,7 @@ for option in --client-cert --client-key --token-file --tls-cert --tls-key --tok
 	*) set -- get greeting --server "$url" --client-cert client.crt --client-key client.key ;;
 	esac
 	run "$@" $option "$(cat client.key)"
-	complained ".$option"
+	assert_stderr ".$option"
 	check "$option hides the key" [ "$(count -F -f client.key "$work/err")" -eq 0 ]
 done
 expect 3 get --server "$url" --client-cert stranger.crt --client-key stranger.key greeting

@@ -27,7 +27,7 @@ owner=https://${url_b#http://}
 expect 0 health --server "$owner"
 expect 0 health --server "$owner" --tls-ca public.crt
 expect 3 list --server "$owner" --tls-ca private.crt
-complained certificate
+assert_stderr certificate
 
 # proxies STATUS ARGUMENT...: store a, started with these arguments, replies so for a key of b.
 proxies() {

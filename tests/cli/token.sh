@@ -14,15 +14,15 @@ expect 0 token web write 'two words/#%'
 check "the token is one line" [ "$(wc -l <err)" -eq 1 ]
 token=$(cat err)
 digest=$(printf %s "$token" | sha256sum | cut -d' ' -f1)
-printed "web      write $digest two%%20words/%%23%%25\n"
+assert_stdout "web      write $digest two%%20words/%%23%%25\n"
 cp out tokens
 expect 0 token anyone read public/
-printed 'anyone   read  - public/\n'
+assert_stdout 'anyone   read  - public/\n'
 check "no token belongs to anyone" [ ! -s err ]
 cat out >>tokens
 expect 2 token web
 expect 2 token web delete
-complained 'stats, get, read, write or admin'
+assert_stderr 'stats, get, read, write or admin'
 expect 2 token 'two words' read
 expect 2 token '#web' read
 expect 2 token prom stats shop/
@@ -30,16 +30,16 @@ expect 2 token web read a b
 
 # A file that is wrong or missing: the server does not start, and repeats nothing of it.
 expect 2 serve --dir data --tokens nothing
-complained 'nothing'
+assert_stderr 'nothing'
 echo "web read $token" >wrong
 expect 2 serve --dir data --tokens wrong
-complained 'line 1: '
+assert_stderr 'line 1: '
 check "no token is repeated" [ "$(count -e "$token" err)" -eq 0 ]
 { cat tokens && iconv -t UTF-16LE tokens; } >wrong
 expect 2 serve --dir data --tokens wrong
-complained 'line 3: UTF-16 from here on'
+assert_stderr 'line 3: UTF-16 from here on'
 expect 2 serve --dir data --listen 0.0.0.0:0
-complained 'add --tokens FILE, --tls-client-ca FILE, or --insecure'
+assert_stderr 'add --tokens FILE, --tls-client-ca FILE, or --insecure'
 check "nothing was created" [ ! -e data ]
 
 # Windows PowerShell writes UTF-16.
@@ -67,9 +67,9 @@ target=$url/keys/two%20words/%23%25a
 check "a token as password" [ "$(status_of -u "web:$token" -T tokens "$target")" = 201 ]
 expect 0 get --server "http://web:$token@127.0.0.1:$port" 'two words/#%a'
 expect 3 get --server "http://web:$token@127.0.0.1:$port" other
-complained 'Not allowed'
+assert_stderr 'Not allowed'
 expect 3 get --server "$url" other
-complained 'Token required'
+assert_stderr 'Token required'
 
 # The folder is replaced as Kubernetes does it.
 "$aryavarth" token web read other >second/tokens 2>other.token
@@ -105,7 +105,7 @@ stop_server TERM
 odd="~ it's \$HOME \"ä\" \\ $(printf '%0220d' 0)"
 printf 'anyone read -' >"$odd"
 expect 2 serve --tokens "$odd"
-complained 'line 1: the newline at its end is missing'
+assert_stderr 'line 1: the newline at its end is missing'
 tail -n 1 err | sh
 equals "the lines of the mended file" "$(wc -l <"$odd")" 1
 

@@ -14,9 +14,9 @@ before=$(date +%s)
 expect 0 set --ttl 1000 k v
 after=$(date +%s)
 expect 0 get k
-printed 'v'
+assert_stdout 'v'
 expect 0 list
-printed 'k\n'
+assert_stdout 'k\n'
 expect 0 export
 ends=$(sed -n 's/.*"expires":\([0-9]*\),.*/\1/p' out)
 check "it does not end too early" [ "$ends" -ge $((before * 1000 + 1000000)) ]
@@ -28,10 +28,10 @@ expect 0 set k w
 expect 0 stats
 check "no end is left" grep -qx 'keys_with_expiry 0' out
 expect 0 export
-printed '{"cmd":"Set","key":"k","value":"w"}\n'
+assert_stdout '{"cmd":"Set","key":"k","value":"w"}\n'
 expect 0 set --ttl=0 k x
 expect 0 export
-printed '{"cmd":"Set","key":"k","value":"x"}\n'
+assert_stdout '{"cmd":"Set","key":"k","value":"x"}\n'
 
 # A short time is soon over.
 is_gone() {
@@ -40,12 +40,12 @@ is_gone() {
 }
 expect 0 set --ttl 1 short v
 check "it ends" wait_for is_gone
-complained '^Key not found: short$'
+assert_stderr '^Key not found: short$'
 expect 0 list
-printed 'k\n'
+assert_stdout 'k\n'
 expect 1 rm short
 expect 0 export
-printed '{"cmd":"Set","key":"k","value":"x"}\n'
+assert_stdout '{"cmd":"Set","key":"k","value":"x"}\n'
 expect 0 verify
 
 # Who only reads writes nothing to the log, not even that a value has ended; a compaction does.
@@ -62,9 +62,9 @@ check "it ends, too" wait_for gone_over
 expect 1 get over
 expect 0 get k
 expect 0 list
-printed 'k\n'
+assert_stdout 'k\n'
 expect 0 export
-printed '{"cmd":"Set","key":"k","value":"x"}\n'
+assert_stdout '{"cmd":"Set","key":"k","value":"x"}\n'
 expect 0 stats
 check "its key is not counted" grep -qx 'keys 1' out
 check "the log is as it was" [ "$(log_sum)" = "$sum" ]
@@ -96,14 +96,14 @@ expect 2 set k v --type "$(printf 'a\tb')"
 expect 0 set blank v --type ' a/b ' --dir blanks
 expect 0 set none v --type ' ' --dir blanks
 expect 0 export --dir blanks
-printed '{"cmd":"Set","key":"blank","type":"a/b","value":"v"}
+assert_stdout '{"cmd":"Set","key":"blank","type":"a/b","value":"v"}
 {"cmd":"Set","key":"none","value":"v"}\n'
 long=$(printf '%0256d' 0)
 expect 2 set k v --type "$long"
-complained '255'
+assert_stderr '255'
 expect 0 set k v --type "${long#0}"
 expect 0 get k
-printed 'v'
+assert_stdout 'v'
 
 # A server is given both.
 serve --dir remote
@@ -112,7 +112,7 @@ type=$(curl -s -o /dev/null -w '%{content_type}' "$server_url/keys/t")
 check "the server has the type" [ "$type" = text/css ]
 expect 0 set --server "$server_url" --ttl 1000 k v
 expect 0 get --server "$server_url" k
-printed 'v'
+assert_stdout 'v'
 expect 0 stats --server "$server_url"
 check "the server knows its end" grep -qx 'keys_with_expiry 1' out
 remote_is_gone() {

@@ -100,13 +100,13 @@ check "two lines are printed" [ "$(count . out)" = 2 ]
 has out '"notes/3"' '"other"'
 [ "$(last)" = "$now" ] || fail "a dry run has changed something"
 expect 0 undo --server "$server_url" --at "$good"
-printed 'sets 2\nremoves 0\nconflicts 0\n'
+assert_stdout 'sets 2\nremoves 0\nconflicts 0\n'
 keys >after
 same "all is as it was" before after
 expect 0 undo --server "$server_url" --at "$good"
-printed 'sets 0\nremoves 0\nconflicts 0\n'
+assert_stdout 'sets 0\nremoves 0\nconflicts 0\n'
 expect 0 get --server "$server_url" --at "$now" notes/3
-printed mine
+assert_stdout mine
 expect 0 get --server "$server_url" --versions notes/3
 sed 's/.*"cmd":\("[A-Z][a-z]*"\),\("size":[0-9]*\)\{0,1\}.*/\1 \2/' out | head -n 3 >earlier
 printf '"Set" "size":%d\n"Set" "size":4\n"Rm" \n' $((${#long} + 7)) >wanted
@@ -116,9 +116,9 @@ without_uploads <out >earlier
 same "the state of that time" before earlier
 expect 1 get --server "$server_url" --at 1 notes/2
 expect 2 undo --server "$server_url" --at tomorrow
-complained 'must be a time ago'
+assert_stderr 'must be a time ago'
 expect 2 undo --server "$server_url"
-complained 'needs --at'
+assert_stderr 'needs --at'
 
 # ---- Requests ----
 ask 200 "$server_url/keys/notes/3?history&limit=2"
@@ -147,11 +147,11 @@ check "HEAD works" curl -qsSfI -o /dev/null "$server_url/changes?undo=$good"
 stop_server TERM
 
 expect 0 get --dir store --at "$now" notes/3
-printed mine
+assert_stdout mine
 expect 0 undo --dir store --at "$now" --prefix notes/
-printed 'sets 1\nremoves 0\nconflicts 0\n'
+assert_stdout 'sets 1\nremoves 0\nconflicts 0\n'
 expect 0 get --dir store notes/3
-printed mine
+assert_stdout mine
 expect 0 get --dir store --versions notes/3
 check "a directory has the versions, too" [ "$(count . out)" = 5 ]
 expect 0 export --dir store --at "$good"

@@ -34,7 +34,7 @@ for mode in directory server; do
 	check "$mode: a refused undo leaves no file" [ -z "$(ls plans)" ]
 	expect 3 undo "${store[@]}" --at "$good"
 	plan=$(echo "$TMPDIR"/aryavarth-*-undo.jsonl)
-	complained "the undo plan is kept in $plan;"
+	assert_stderr "the undo plan is kept in $plan;"
 	check "$mode: only its owner reads the plan" [ "$(stat -c %a "$plan")" = 600 ]
 	[ $mode != server ] || stop_server TERM
 
@@ -50,11 +50,11 @@ for mode in directory server; do
 
 	expect 0 set "${store[@]}" other new
 	expect 0 undo "${store[@]}" --at "$good" --prefix '' --dry-run
-	complained 'covers all keys'
+	assert_stderr 'covers all keys'
 	expect 0 undo "${store[@]}" --at "$good" --prefix ''
-	printed 'sets 0\nremoves 1\nconflicts 0\n'
+	assert_stdout 'sets 0\nremoves 1\nconflicts 0\n'
 	expect 0 undo "${store[@]}" --at "$(sed -n 's/.*covers all keys.* --at //p' err)"
-	printed 'sets 1\nremoves 0\nconflicts 0\n'
+	assert_stdout 'sets 1\nremoves 0\nconflicts 0\n'
 	check "$mode: no warning without --prefix" [ ! -s err ]
 	check "$mode: an applied plan is removed" [ -z "$(ls plans)" ]
 done
@@ -71,6 +71,6 @@ sleep 0.01
 expect 0 rm --server "$url_a" large
 expect 0 set --server "$url_a" b/new 1
 expect 1 undo --server "$url_a" --at "$good"
-complained "the undo plan is kept in $(echo "$TMPDIR"/*);"
+assert_stderr "the undo plan is kept in $(echo "$TMPDIR"/*);"
 expect 1 get --server "$url_a" b/new
 finish

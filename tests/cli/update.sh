@@ -23,52 +23,52 @@ check "only incr creates a store" [ ! -e data ]
 serve --dir remote
 
 both 0 incr n --ttl 1h
-printed '1\n'
+assert_stdout '1\n'
 both 0 incr n -5 --ttl 5h
-printed '-4\n'
+assert_stdout '-4\n'
 expires n 1h
 both 1 incr n -1 --min -4
-complained '^Out of range (.*-5 would be below -4): n$'
+assert_stderr '^Out of range (.*-5 would be below -4): n$'
 both 1 incr n 10 --max 5
 both 1 incr n --if-match 999
 both 1 incr n --if-match 0
 both 0 incr n +9 --min 5 --max 5 --if-match @n
-printed '5\n'
+assert_stdout '5\n'
 both 0 incr low -9223372036854775808 --if-match 0
-printed '-9223372036854775808\n'
+assert_stdout '-9223372036854775808\n'
 both 1 incr low -1
 both 0 set text hello
 both 1 incr text
-complained '^Not a number (.*): text$'
+assert_stderr '^Not a number (.*): text$'
 for words in 1.5 9223372036854775808 --min=x '--min=2 --max=1'; do
 	# shellcheck disable=SC2086 # these are words
 	both 2 incr n $words
 done
 
 both 0 expire text 2h --if-match @text
-printed ''
+assert_stdout ''
 both 1 expire text none --if-match 999
 expires text 2h
 both 0 expire text none
 expires text none
 both 0 get text
-printed hello
+assert_stdout hello
 both 1 expire missing 1h
-complained '^Key not found: missing$'
+assert_stderr '^Key not found: missing$'
 for time in 0 soon 3155760001; do
 	both 2 expire text $time
 done
 
 both 0 set user '{"id":0.10,"trial":true}' --ttl 1h
 both 0 patch user '{"plan":"pro","trial":null}' --if-match @user
-printed '{"id":0.10,"plan":"pro"}'
+assert_stdout '{"id":0.10,"plan":"pro"}'
 expires user 1h
 both 0 patch user '{}' --ttl none
 expires user none
 both 1 patch user '{"id":1}' --if-match 999
 both 1 patch missing '{}'
 both 1 patch text '{}'
-complained '^Not JSON (.*): text$'
+assert_stderr '^Not JSON (.*): text$'
 both 2 patch user '[]'
 both 2 patch user -
 
@@ -85,11 +85,11 @@ both 2 patch doc -
 input=large
 both 0 set doc -
 both 2 expire doc 1h
-complained "in place; store it again with 'aryavarth set'$"
+assert_stderr "in place; store it again with 'aryavarth set'$"
 check "the server's hint is replaced too" grep -q "in place; store it again" remote.err
 both 0 set array '[1]'
 both 0 patch array '{"a":1}'
-printed '{"a":1}'
+assert_stdout '{"a":1}'
 expect 0 help patch
 check "the help says that an array is replaced" sh -c "tr '\n' ' ' <out | grep -q 'no  *object'"
 stop_server TERM

@@ -11,7 +11,7 @@ cd "$work" || exit 1
 # Options may come before the command, and -h, --help and -v anywhere that a command may.
 expect 0 --dir store set k v
 expect 0 --dir=store get k
-printed 'v'
+assert_stdout 'v'
 expect 0 --json list --dir store
 check "--json before the command counts" grep -q '^{"key":"k",' out
 expect 0 -v
@@ -21,9 +21,9 @@ check "--help behind the arguments explains the command" grep -q '^Usage: aryava
 # Names of other programs, and typing errors.
 while read -r typed meant; do
 	expect 2 "$typed" k
-	complained "^aryavarth: unknown command '$typed'; did you mean '$meant'?\$"
+	assert_stderr "^aryavarth: unknown command '$typed'; did you mean '$meant'?\$"
 	expect 2 help "$typed"
-	complained "did you mean '$meant'?"
+	assert_stderr "did you mean '$meant'?"
 done <<END
 ls list
 keys list
@@ -45,12 +45,12 @@ bakcup backup
 restroe restore
 END
 expect 2 quux
-complained "^aryavarth: unknown command 'quux'\$"
+assert_stderr "^aryavarth: unknown command 'quux'\$"
 
 # The same for options, for each command its own.
 while read -r command typed meant; do
 	expect 2 "$command" "$typed" 8080
-	complained "unknown option '$typed'; did you mean $meant?"
+	assert_stderr "unknown option '$typed'; did you mean $meant?"
 done <<END
 serve --port --listen
 serve -p --listen
@@ -65,33 +65,33 @@ set --cas --if-match
 rm -r --prefix
 END
 expect 2 --port 8080 serve
-complained "unknown option '--port'; did you mean --listen?"
+assert_stderr "unknown option '--port'; did you mean --listen?"
 expect 2 --dir
-complained '--dir needs a value'
+assert_stderr '--dir needs a value'
 expect 2 --dir store
-complained 'a command is missing'
+assert_stderr 'a command is missing'
 expect 2 set k -x
-complained 'type -- before it'
+assert_stderr 'type -- before it'
 
 # Too few and too many words.
 echo x | "$aryavarth" set k 2>err && fail "set without a value ends well"
-complained 'an argument is missing. .*: aryavarth set KEY -$'
+assert_stderr 'an argument is missing. .*: aryavarth set KEY -$'
 expect 2 stat a b
-complained "too many arguments. .*: aryavarth stat 'two words'\$"
+assert_stderr "too many arguments. .*: aryavarth stat 'two words'\$"
 expect 2 stat
-complained 'an argument is missing. .*: aryavarth stats$'
+assert_stderr 'an argument is missing. .*: aryavarth stats$'
 expect 2 set a b c
-complained "too many arguments. .*quotes"
+assert_stderr "too many arguments. .*quotes"
 expect 2 serve store
-complained 'too many arguments. .* aryavarth serve --dir DIR$'
+assert_stderr 'too many arguments. .* aryavarth serve --dir DIR$'
 expect 2 list two words
-complained "aryavarth list 'two words'"
+assert_stderr "aryavarth list 'two words'"
 expect 2 list a --prefix b
-complained 'not both'
+assert_stderr 'not both'
 expect 2 watch --prefix a --prefix b
-complained 'give one --prefix'
+assert_stderr 'give one --prefix'
 expect 2 import
-complained 'aryavarth import -$'
+assert_stderr 'aryavarth import -$'
 check "nothing was made" [ ! -e data ]
 check "the store is still there" [ -d store ]
 
@@ -101,23 +101,23 @@ expect 0 export --dir store --prefix hour
 ends=$(sed -n 's/.*"expires":\([0-9]*\),.*/\1/p' out)
 check "1h is an hour" [ $((ends / 1000 - $(date +%s))) -gt 3500 ]
 expect 2 set --dir store --ttl 1M k v
-complained '--ttl takes seconds from 0 to .* or with a unit: 30s, 15m, 12h, 7d'
+assert_stderr '--ttl takes seconds from 0 to .* or with a unit: 30s, 15m, 12h, 7d'
 
 # Only if there is none yet, from standard input, too.
 expect 0 set --dir store --if-absent lock me
 expect 1 set --dir store --if-absent lock you
-complained '^Key exists: lock$'
+assert_stderr '^Key exists: lock$'
 head -c 2000000 /dev/zero | "$aryavarth" set --dir store --if-absent lock - 2>err &&
 	fail "a large value takes the place of another"
-complained '^Key exists: lock$'
+assert_stderr '^Key exists: lock$'
 expect 0 get --dir store lock
-printed 'me'
+assert_stdout 'me'
 
 # Keys are shown without harm to the terminal.
 escape=$(printf 'a\033[2J\302\233b\303\244')
 expect 1 get --dir store "$escape"
 check "no byte controls the terminal" [ "$(tr -d '\n -~\302\303\244' <err | wc -c)" -eq 0 ]
-complained '^Key not found: a\\x1b\[2J'
+assert_stderr '^Key not found: a\\x1b\[2J'
 
 # The figures of a directory have the names that a server uses.
 expect 0 stats --dir store --json

@@ -87,7 +87,7 @@ done <places
 said '^bad_logs 2$'
 check "the verdict comes last" [ "$(tail -n 1 out)" = 'verdict damaged' ]
 check "others are fine" [ "$(count ' ok$' out)" -gt 2 ]
-complained "$(head -n 1 places | cut -d' ' -f1 | sed 's/\./\\./'): damaged at offset"
+assert_stderr "$(head -n 1 places | cut -d' ' -f1 | sed 's/\./\\./'): damaged at offset"
 
 # In the last log, damage has lines on both sides, and so numbers.
 rm -rf data

@@ -18,7 +18,7 @@ serve_data
 ARYAVARTH_SERVER=$server_url
 export ARYAVARTH_SERVER
 expect 0 export
-printed ''
+assert_stdout ''
 expect 0 export --changes
 check "an empty server has a Mark" [ "$(jq -r .cmd out)" = Mark ]
 mv out empty

@@ -115,8 +115,8 @@ for file in "$top"/README.md "$top"/docs/{,*/}*.md "$top"/examples/{,*/}README.m
 	# It starts its own servers, in tutorial.sh.
 	[ "$page" != docs/TUTORIAL.md ] || continue
 	[ "$page" = "${only_page:-$page}" ] || continue
-	[ "$page" = "${only_page:-README.md}" ] || is_due || continue
-	[ "$page" != docs/operate/CLUSTER.md ] || can_share || continue
+	[ "$page" = "${only_page:-README.md}" ] || is_sampled || continue
+	[ "$page" != docs/operate/CLUSTER.md ] || has_cluster_support || continue
 	mkdir "$work/page"
 	cd "$work/page" || exit 1
 	cp "$top/README.md" .

@@ -34,7 +34,7 @@ at_exit 'cd "$work"; end_processes_in "$work/page"'
 sed -e "s/127\.0\.0\.1/$host/g" -e 's/^sleep 1$/wait_for is_watched/' \
 	-e 's/^sleep 4$/wait_for grep -q expire changes.txt/' -e 's/^kill -9 /crash /' \
 	"$top/$page" >page.md
-can_share || sed -i '/^## 6\. /,$d' page.md
+has_cluster_support || sed -i '/^## 6\. /,$d' page.md
 run_blocks page.md
 check "there are lines to run" [ "$compared" -ge 40 ]
 finish

@@ -14,7 +14,7 @@ need_python yaml jsonschema
 
 for volume in ${ACCIDENT_VOLUMES:-tmpfs:48:70}; do
 	for nodes in 1 3; do
-		((nodes == 1)) || can_share || continue
+		((nodes == 1)) || has_cluster_support || continue
 		check "$nodes of $volume" \
 			"$python" "$top/tests/durability/accident.py" "$aryavarth" \
 			"$volume" "$nodes"

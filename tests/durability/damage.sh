@@ -20,11 +20,11 @@ for words in 'get key1' 'get key3' 'set key1 x' 'rm key1' list stats compact exp
 	'serve --listen 127.0.0.1:0'; do
 	# shellcheck disable=SC2086
 	expect 3 $words
-	printed ''
-	complained '0\.log'
-	complained 'offset [0-9]'
-	complained 'seq'
-	complained 'aryavarth help salvage'
+	assert_stdout ''
+	assert_stderr '0\.log'
+	assert_stderr 'offset [0-9]'
+	assert_stderr 'seq'
+	assert_stderr 'aryavarth help salvage'
 done
 cksum data/logs/* >after
 check "a refusal changes nothing" cmp before after
@@ -34,9 +34,9 @@ rm -rf data
 cp -R intact data
 printf '{"torn' >>data/logs/0.log
 expect 0 get key6
-printed 'value6'
+assert_stdout 'value6'
 expect 0 list
-printed 'key1\nkey2\nkey3\nkey4\nkey5\nkey6\n'
+assert_stdout 'key1\nkey2\nkey3\nkey4\nkey5\nkey6\n'
 check "the torn tail is gone" [ "$(count '"torn' data/logs/0.log)" -eq 0 ]
 
 # A log that is missing in the middle.

@@ -13,10 +13,10 @@ expect 0 set dropped value
 # Less is free than is held in reserve.
 reserve=--disk-reserve-bytes=1048576GiB
 expect 3 set kept other "$reserve"
-complained 'free'
+assert_stderr 'free'
 expect 3 set new value "$reserve"
 expect 0 get kept "$reserve"
-printed 'value'
+assert_stdout 'value'
 expect 0 rm dropped "$reserve"
 expect 1 get dropped
 expect 1 get new
@@ -44,13 +44,13 @@ check "it says so as a problem" grep -q '"status":507' reply
 check "again" [ "$(put new)" = 507 ]
 check "the server's log has it once" [ "$(times_told disk_full)" -eq 1 ]
 expect 1 health --server "$server_url"
-complained 'disk'
+assert_stderr 'disk'
 check "it lives" curl -sf -o reply "$server_url/livez"
 check "a delete is taken" curl -sf -o reply -X DELETE "$server_url/keys/kept"
 stop_server TERM
 expect 1 get kept
 expect 0 get new
-printed 'value'
+assert_stdout 'value'
 
 # A limit on the size of files stands in for the end of the disk: it can be lifted again.
 head -c 6000 /dev/zero | tr '\0' a >piece

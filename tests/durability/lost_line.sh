@@ -70,7 +70,7 @@ expect 0 verify --dir torn
 expect 0 salvage torn whole
 
 # In a cluster, the Mark after a write repeats its revision.
-if can_share; then
+if has_cluster_support; then
 	# An address of its own for each run, so that no other test has the port.
 	peer=$host:7071
 	serve --dir shared --peers "$peer" --peer-address "$peer"

@@ -11,7 +11,7 @@ need_python yaml jsonschema
 . "$(dirname "$0")/../lib/shell.sh"
 
 for name in node undo cluster; do
-	[[ $name != cluster ]] || can_share || continue
+	[[ $name != cluster ]] || has_cluster_support || continue
 	check "case $name" "$python" "$top/tests/durability/memory_full.py" "$aryavarth" "$name"
 done
 finish

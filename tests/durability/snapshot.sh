@@ -68,7 +68,7 @@ done
 stop_server KILL
 check "little is read after a kill" [ "$(figure recovered_records)" -le 9 ]
 expect 0 get after5
-printed 'after 5'
+assert_stdout 'after 5'
 portrait >used
 replay
 check "a kill: it is the same store" cmp used replayed
@@ -109,7 +109,7 @@ check "and why" grep -q "$first: damaged at offset" answer
 check "a read is answered" [ "$(curl -s "$server_url/keys/after5")" = 'after 5' ]
 stop_server TERM 3
 expect 3 get after5
-complained "$first: damaged at offset"
+assert_stderr "$first: damaged at offset"
 mv intact "data/logs/$first"
 expect 0 verify
 expect 0 get after5

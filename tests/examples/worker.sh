@@ -74,7 +74,7 @@ kv import - <<<'{"cmd":"Set","key_b64":"am9icy8A","value":"NUL"}' >/dev/null
 kv set "jobs/$(printf %01019d 0)" longest
 kv set jobs/z next
 work_on 3 >out 2>err
-printed 'done: next\n'
+assert_stdout 'done: next\n'
 has err 'NUL byte' 'refuses its copy'
 equals 'the number of keys' "$(kv list | wc -l)" 2
 
@@ -85,7 +85,7 @@ for ((call = 1; call <= clean_up; call++)); do
 	begin "$call" 'kill -KILL $PPID; exit 3'
 	exits 3 work_on 1 >out 2>err
 	((call == clean_up)) || work_on 1 >>out
-	printed 'done: first\n'
+	assert_stdout 'done: first\n'
 	if ((call < clean_up)); then leaves ''; else leaves taken/jobs/a; fi
 done
 
@@ -94,7 +94,7 @@ done
 # shellcheck disable=SC2016
 begin $delete '"$PROGRAM" "$@"; exit 3'
 exits 3 work_on 1 >out 2>err
-printed ''
+assert_stdout ''
 leaves taken/jobs/a
 kv stat taken/jobs/a >out
 has out '^expires none'
@@ -107,20 +107,20 @@ leaves ''
 
 begin $copy 'exit 3'
 work_on 1 >out
-printed 'done: first\n'
+assert_stdout 'done: first\n'
 
 # ---- A slow worker neither runs another's failed job, nor removes its copy ----
 
 begin $lock 'printf first | sh worker.sh >/dev/full 2>&1'
 work_on 1 >out
-printed ''
+assert_stdout ''
 leaves taken/jobs/a
 
 # ---- A job that is replaced during the claim does not run ----
 
 begin $delete 'aryavarth set jobs/a newer'
 work_on 2 >out
-printed 'done: newer\n'
+assert_stdout 'done: newer\n'
 leaves ''
 
 # ---- The copy of a newer job stays ----
@@ -133,14 +133,14 @@ leaves taken/jobs/a
 
 begin 1 :
 kv watch jobs/ --after reset --limit 2 --exec 'head -c 2 | sh worker.sh' >out 2>err
-printed ''
+assert_stdout ''
 leaves jobs/a
 
 # ---- Of three workers, one runs the job ----
 
 kv watch jobs/ --after reset --limit 2 \
 	--exec 'for n in 1 2 3; do printf first | sh worker.sh || echo failed & done; wait' >out
-printed 'done: first\n'
+assert_stdout 'done: first\n'
 leaves ''
 stop_server TERM
 finish

@@ -19,7 +19,7 @@ cd "$work" || exit 1
 refuses() {
 	echo "issuer app https://id.example/ api $1" >tokens
 	expect 2 serve --dir store --listen 127.0.0.1:0 --tokens tokens --peers none
-	complained "line 1: .*$2"
+	assert_stderr "line 1: .*$2"
 }
 for host in id.example 127.0.0.1.example localhost.example 128.0.0.1 '[::2]'; do
 	refuses "HTTP://$host/jwks" 'only a loopback address'

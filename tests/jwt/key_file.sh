@@ -34,7 +34,7 @@ grep -q '^issuer .* app.jwks$' etc/tokens || exit 1
 # refuses PATTERN: the server does not start, and says why.
 refuses() {
 	expect 2 serve --dir store --listen 127.0.0.1:0 --tokens etc/tokens
-	complained "$1"
+	assert_stderr "$1"
 }
 refuses 'line 1: .*etc/app.jwks'
 echo '<html>' >etc/app.jwks

@@ -86,6 +86,6 @@ for (const groupsToOverride of [['POOL_ID_Google', 'a'], null]) {
 }
 END
 	node trigger.mjs >out || fail "Cognito's trigger fails"
-	printed '{"groups":["a"]}\n{"groups":[]}\n'
+	assert_stdout '{"groups":["a"]}\n{"groups":[]}\n'
 fi
 finish

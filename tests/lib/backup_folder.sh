@@ -6,8 +6,8 @@
 cd "$work" || exit 1
 link_preload wrong_clock
 
-# back_on DAY ARGUMENT...: backs the directory `store` up, with a clock that is DAY days ahead.
-back_on() {
+# back_up_on_day DAY ARGUMENT...: backs up the directory `store`, with the clock DAY days ahead.
+back_up_on_day() {
 	echo $(($1 * 86400)) >clock
 	shift
 	LD_PRELOAD="$work/wrong_clock.so" WRONG_CLOCK_FILE=clock "$aryavarth" backup --dir store \

@@ -3,7 +3,7 @@
 # What tests of three machines that share a store have in common. Source it after shell.sh.
 # shellcheck disable=SC2034,SC2154 # what is set here is used there, and the other way round
 
-can_share || { echo "skipped: built without clusters"; exit 77; }
+has_cluster_support || { echo "skipped: built without clusters"; exit 77; }
 
 url_1=
 url_2=
@@ -27,8 +27,8 @@ start_through() {
 	start_node "${@:2}"
 }
 
-# make_preloading NAME: makes $work/NAME, which runs the program with tests/lib/preload/NAME.c.
-make_preloading() {
+# make_preload_wrapper NAME: makes $work/NAME, which runs the program with tests/lib/preload/NAME.c.
+make_preload_wrapper() {
 	link_preload "$1"
 	cat >"$work/$1" <<-END
 		#!/bin/sh
@@ -37,8 +37,8 @@ make_preloading() {
 	chmod +x "$work/$1"
 }
 
-# make_slow MS: makes $work/slow, which runs the program. Each sync of its takes so much longer.
-make_slow() {
+# make_slow_wrapper MS: makes $work/slow, which runs the program and delays each sync by MS.
+make_slow_wrapper() {
 	cat >"$work/slow" <<-END
 		#!/bin/sh
 		# A leak checker traces too, and two tracers are one too many.
@@ -59,7 +59,7 @@ start_all() {
 	await_health
 }
 
-# start_steady ARGUMENT...: as start_all and know_roles, for tests that are not about elections.
+# start_steady ARGUMENT...: as start_all and find_roles, for tests that are not about elections.
 # Node 1 leads from its start, as the only voter, and adds the others. No election timeout ends
 # during a test, also in nodes that are started later. So only a leadership transfer changes the
 # leader.
@@ -74,7 +74,7 @@ start_steady() {
 		expect 0 cluster add "$host:707$joining" --server "$url_1" --timeout-ms 20000
 	done
 	await_health
-	know_roles
+	find_roles
 }
 
 # are_ready N...: these nodes pass /readyz.
@@ -110,8 +110,8 @@ has_file() {
 	curl -s -f "$(url_of "$1")/keys/$2" | cmp -s - "$work/$3"
 }
 
-# await_end N STATUS: waits until node N has ended, with this exit status.
-await_end() {
+# await_node_exit N STATUS: waits until node N has ended, with this exit status.
+await_node_exit() {
 	await_exit "$2" "$(pid_of "$1")"
 }
 
@@ -131,8 +131,8 @@ unmount_stores() {
 	done
 }
 
-# flip N PATTERN: changes the third letter of the last text like PATTERN in the logs of machine N.
-flip() {
+# corrupt_record N PATTERN: changes the third byte of the last match in the log of node N.
+corrupt_record() {
 	place=$(grep -a -b -o -H -- "$2" "$work/store$1"/logs/*.log | tail -n 1)
 	flipped=${place%%:*}
 	place=${place#*:}
@@ -143,17 +143,17 @@ url_of() {
 	echo "http://$host:717$1"
 }
 
-knows_leader() {
+claims_leadership() {
 	leader=$(sed -n 's/.*event=leader address=[^ ]*:707\([123]\) .* this=true/\1/p
 		s/.*event=\(no_leader\|leader .*this=false\).*/0/p' "$work/log$1" | tail -n 1)
 	[ "${leader:-0}" -ne 0 ]
 }
 
 find_leader() {
-	knows_leader 1 || knows_leader 2 || knows_leader 3
+	claims_leadership 1 || claims_leadership 2 || claims_leadership 3
 }
 
-# know_roles: sets $leader, $follower and $other to the numbers of machines, and $lead_url,
+# find_roles: sets $leader, $follower and $other to the numbers of machines, and $lead_url,
 # $follow_url and $other_url.
 leader=0
 follower=
@@ -161,7 +161,7 @@ other=
 lead_url=
 follow_url=
 other_url=
-know_roles() {
+find_roles() {
 	check "a machine leads" wait_for find_leader
 	follower=$((leader % 3 + 1))
 	other=$((follower % 3 + 1))

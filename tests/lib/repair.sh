@@ -6,8 +6,8 @@
 cd "$work" || exit 1
 a=http://$host:7101 b=http://$host:7102 c=http://$host:7103 d=http://$host:7104
 
-# up NAME URL: starts store NAME at URL.
-up() {
+# start_at NAME URL: starts store NAME at URL.
+start_at() {
 	start "$1" --listen "${2#*//}"
 }
 
@@ -29,8 +29,8 @@ has_routes() {
 	[ "$(routes "$1")" = "$2" ] || fail "the routes of $1 are $(routes "$1"), not $2"
 }
 
-# versions URL...: prints the revisions of the maps.
-versions() {
+# map_revisions URL...: prints the revisions of the maps.
+map_revisions() {
 	for versions_url; do
 		curl -qsS -o /dev/null -D - "$versions_url/places" | grep -i '^ETag'
 	done

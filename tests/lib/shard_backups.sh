@@ -10,17 +10,17 @@ put() {
 	expect 0 set --server "$url_a" "$1" "$2"
 }
 
-# lose NAME...: these stores lose their process and their disk.
-lose() {
+# destroy_stores NAME...: these stores lose their process and their disk.
+destroy_stores() {
 	for lost; do
 		stop KILL "$lost"
 		rm -r "store$lost"
 	done
 }
 
-# renew NAME...: an empty store at a new address replaces each of these.
-renew() {
-	lose "$@"
+# replace_stores NAME...: an empty store at a new address replaces each of these.
+replace_stores() {
+	destroy_stores "$@"
 	for renewed; do
 		start "$renewed"
 	done
@@ -38,8 +38,8 @@ contents() {
 	done | sed '/"aryavarth:places"/d; s/"upload":[0-9]*//' | sort
 }
 
-# remember NAME: notes what the three shards have.
-remember() {
+# record_keys NAME: notes what the three shards have.
+record_keys() {
 	contents "$url_a" "$url_b" "$url_c" >"$1.keys"
 	check "there are keys to remember" [ -s "$1.keys" ]
 }
@@ -62,8 +62,8 @@ restore_all() {
 	expect "$restore_status" restore "$@" "$id_a=$url_a" "$id_b=$url_b" "$id_c=$url_c"
 }
 
-# spread: gives p/ to b, and p/in/ within it to c. Sets $id_a, $id_b and $id_c.
-spread() {
+# distribute_prefixes: gives p/ to b, and p/in/ within it to c. Sets $id_a, $id_b and $id_c.
+distribute_prefixes() {
 	move p/ "$url_a" "$url_b"
 	move p/in/ "$url_b" "$url_c"
 	id_a=$(id_of "$url_a")

@@ -23,8 +23,8 @@ send_step() {
 	tag=$(sed -n 's/^ETag: "\([0-9]*\)".*/\1/p' "$work/head")
 }
 
-# holds COUNT URL: the store has this many keys besides its placement map, hidden ones included.
-holds() {
+# assert_key_count COUNT URL: the store has COUNT keys besides its map, hidden ones included.
+assert_key_count() {
 	ask 200 "$2/stats"
 	grep -q "\"keys\":$(($1 + 1))[,}]" "$work/body" ||
 		fail "$2 does not hold $1 keys: $(grep -o '"keys":[0-9]*' "$work/body")"
@@ -40,9 +40,9 @@ map_lacks() {
 	! grep -q -- "$2" "$work/body" || fail "'$2' is in the map of $1: $(cat "$work/body")"
 }
 
-# flatten URL OWNER: the write of a repair that leaves the store one route, to OWNER. That route
+# flatten_map URL OWNER: the write of a repair that leaves the store one route, to OWNER. That route
 # gets the number of a later move, which was cancelled.
-flatten() {
+flatten_map() {
 	ask 200 "$1/places"
 	flatten_move=$(grep -o '"move":[0-9]*' "$work/body" | cut -d : -f 2 | sort -n | tail -n 1)
 	flatten_move=$((flatten_move + 9))

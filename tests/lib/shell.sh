@@ -14,7 +14,7 @@ aryavarth=${ARYAVARTH:-$PWD/aryavarth}
 # shellcheck source=tests/lib/servers.sh
 . "$top/tests/lib/servers.sh"
 
-# As in tests/lib/settings.h, for is_due.
+# As in tests/lib/settings.h, for is_sampled.
 one_in_few=$((${ARYAVARTH_ONE_IN:-1} > 15 ? ${ARYAVARTH_ONE_IN:-1} / 5 : 1))
 case_number=${ARYAVARTH_SEED:-0}
 
@@ -39,7 +39,7 @@ check_sanitizers() {
 at_exit check_sanitizers
 
 # Whether the next of a test's few cases is in the sample. ARYAVARTH_SEED chooses another sample.
-is_due() {
+is_sampled() {
 	case_number=$((case_number + 1))
 	[ $((case_number % one_in_few)) -eq 0 ]
 }
@@ -70,8 +70,8 @@ expect() {
 	fi
 }
 
-# printed TEXT: the last run's standard output is exactly TEXT (printf escapes, no newline added).
-printed() {
+# assert_stdout TEXT: the last run printed exactly TEXT (printf escapes, no newline added).
+assert_stdout() {
 	# shellcheck disable=SC2059
 	printf -- "$1" >"$work/wanted"
 	if ! cmp -s "$work/wanted" "$work/out"; then
@@ -80,8 +80,8 @@ printed() {
 	fi
 }
 
-# complained PATTERN: the last run's standard error has a line that matches.
-complained() {
+# assert_stderr PATTERN: the last run's standard error has a line that matches.
+assert_stderr() {
 	has err "$1"
 }
 
@@ -126,7 +126,7 @@ obeys_permissions() {
 }
 
 # Whether the program was built so that machines can share a store.
-can_share() {
+has_cluster_support() {
 	! "$aryavarth" serve --peers none 2>&1 | grep -q 'built without clusters'
 }
 

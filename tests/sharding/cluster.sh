@@ -16,7 +16,7 @@ refuses() {
 	refusal=$1
 	shift
 	expect 3 move "$@"
-	complained "$refusal"
+	assert_stderr "$refusal"
 }
 
 # gets STATUS ARGUMENT...: as ask, which must succeed.
@@ -68,7 +68,7 @@ for url in "$url_1" "$url_2" "$url_3"; do
 done
 
 # ---- Through a machine that follows ----
-know_roles
+find_roles
 expect 0 move p/ --server "$follow_url" --to "$single"
 for url in "$url_1" "$url_2" "$url_3" "$single"; do
 	gets 204 -X PUT -d "$url" "$url/keys/p/1"

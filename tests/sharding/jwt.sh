@@ -39,7 +39,7 @@ cp -r a b
 start b --tokens b/tokens --access-log
 start c --tokens c/tokens
 run move teams/ --server "$url_a" --to "$url_c"
-complained 'different tokens'
+assert_stderr 'different tokens'
 move teams/ "$url_a" "$url_b"
 
 # has_author COUNT FILE: so many lines of FILE have the whole name.

@@ -47,12 +47,12 @@ serves photos/2027/1 new "$b"
 
 # ---- What is refused leaves everything as it was ----
 expect 3 move photos/ --server "$a" --to "$b"
-complained 'has a longer prefix inside'
+assert_stderr 'has a longer prefix inside'
 expect 0 move photos/2027/ --server "$a" --to "$a"
 serves photos/2027/1 new "$a"
 expect 3 move photos/ --server "$a" --to "http://$host:1"
 expect 2 move photos/ --server "$a"
-complained 'needs --to'
+assert_stderr 'needs --to'
 serves other 1 "$a"
 
 # ---- A prefix with keys ----
@@ -70,13 +70,13 @@ check "the old copy is gone" sh -c "curl -qsS '$a/stats' | grep -q '\"keys\":3[,
 # ---- A command on the directory says where a key lives ----
 stop TERM 1
 expect 3 get docs/1 --dir store1
-complained "is owned by $b"
+assert_stderr "is owned by $b"
 expect 3 get docs/1 --versions --dir store1
-complained "is owned by $b"
+assert_stderr "is owned by $b"
 expect 3 set docs/1 x --dir store1
-complained "is owned by $b"
+assert_stderr "is owned by $b"
 expect 0 get other --dir store1
-printed 1
+assert_stdout 1
 start_store 1
 
 # ---- The servers are killed after each step, and the command ends there ----
@@ -133,11 +133,11 @@ done
 # ---- The prefix is taken back while the last step is on its way ----
 take_steps 5 "$from" "$to"
 expect 3 move x/ --cancel --server "$from"
-complained 'too late'
+assert_stderr 'too late'
 expect 3 move x/ --server "$to" --to "$from"
-complained 'other direction'
+assert_stderr 'other direction'
 expect 1 places --server "$from"
-complained 'still has its old copy'
+assert_stderr 'still has its old copy'
 expect 0 move x/ --take-back --server "$from"
 late="{\"x/\":{\"state\":\"here\",\"move\":$move,\"copied\":$mark}}"
 check "the new server does not take it over any more" \
@@ -151,16 +151,16 @@ stop KILL "$number"
 rm -r "store$number"
 start_store "$number"
 expect 1 places --server "$from"
-complained 'was its disk lost'
+assert_stderr 'was its disk lost'
 check "an empty store does not say that keys are missing" \
 	ask 503 "$from/keys/x/1"
 expect 3 move x/ --server "$from" --to "$to"
-complained 'use --take-back'
+assert_stderr 'use --take-back'
 expect 0 move x/ --take-back --server "$from"
 serves x/1 "before 6" "$from"
 put "$from" x/1 again
 expect 3 move x/ --take-back --server "$from"
-complained 'has no copy'
+assert_stderr 'has no copy'
 
 # ---- A backup may be older than a move ----
 curl -qsSf -o backup "$from/changes"
@@ -169,7 +169,7 @@ check "a restored store does not take all keys for its own" \
 	ask 503 "$to/keys/x/1"
 check "it says why" grep -q '/problems/place-unknown' body
 expect 1 places --server "$to"
-complained 'does not know which keys it owns'
+assert_stderr 'does not know which keys it owns'
 away="{\"state\":\"away\",\"at\":\"$from\"}"
 curl -qsSf -X PUT "$to/places" -d "{\"\":$away,\"other\":$away,\"photos/\":$away,\"x/\":$away}"
 serves x/1 again "$to"

@@ -66,7 +66,7 @@ sed 's/,"/, "/g' old >spaced
 expect 0 import --dir from_old spaced
 sed 's/true/false/' old >changed
 expect 3 import --dir from_old changed
-complained 'checksum does not match'
+assert_stderr 'checksum does not match'
 
 # ---- An export has one shard ----
 # is_ready STATUS GAUGE: what /readyz and the metrics of store c say.
@@ -88,7 +88,7 @@ is_shard() {
 	check "readiness says what to do" grep -q 'places failed: .*PUT /places' body
 	check "so does the log" grep -q event=places_needed logc
 	expect 1 health --server "$url_c"
-	complained 'PUT /places'
+	assert_stderr 'PUT /places'
 	ask 200 "$url_c/livez"
 	ask 204 -X PUT -d "{\"cars/\":{\"state\":\"away\",\"at\":\"$url_b\"}}" "$url_c/places"
 	for key in cars/1 pens/1; do
@@ -105,7 +105,7 @@ exports() {
 	exports_file=$1
 	shift
 	expect 0 export "$@"
-	complained 'other shards'
+	assert_stderr 'other shards'
 	mv out "$exports_file"
 }
 
@@ -144,7 +144,7 @@ serves_all() {
 
 rm -r storec
 expect 0 import --dir storec of_server of_target
-complained 'PUT /places.*"state":"here"'
+assert_stderr 'PUT /places.*"state":"here"'
 start c
 ask 204 -X PUT -d '{"":{"state":"here"}}' "$url_c/places"
 serves_all
@@ -152,21 +152,21 @@ serves_all
 echo '{"cmd":"Set","key":"a","value":"1"}' >early
 start c
 expect 0 import --server "$url_c" early of_server of_target
-complained 'PUT /places.*"state":"here"'
+assert_stderr 'PUT /places.*"state":"here"'
 ask 503 "$url_c/keys/a"
 ask 204 -X PUT -d '{"":{"state":"here"}}' "$url_c/places"
 serves_all
 start c
 ask 201 -X PUT -d mine "$url_c/keys/mine"
 expect 0 import --server "$url_c" of_server of_target
-complained 'was merged'
+assert_stderr 'was merged'
 ask 200 "$url_c/keys/mine"
 serves_all
 
 expect 0 export --server "$url_a" --prefix cars/
 check "the export of a moved prefix is complete" [ "$(count cars/ out)$(cat err)" = 2 ]
 expect 0 export --server "$url_a" --prefix a
-printed ''
+assert_stdout ''
 stop TERM a
 exports of_directory --dir storea
 check "the directory has the same export" cmp of_server of_directory
@@ -175,7 +175,7 @@ check "also of the past" cmp of_past of_directory
 exports changes --dir storea --changes
 check "the Mark of a directory says that keys are missing" grep -q '"elsewhere":true' changes
 expect 0 export --dir storea --prefix a
-printed ''
+assert_stdout ''
 expect 0 list --dir storea
-complained 'other shards'
+assert_stderr 'other shards'
 finish

@@ -107,7 +107,7 @@ for options in '' --changes; do
 	has_sets 3 late/ out
 done
 expect 0 list --dir storeb --prefix le
-printed ''
+assert_stdout ''
 expect 0 list --dir storeb --limit 7
 check "hidden keys do not count for the limit" [ "$(tail -n 1 out)" = own/1 ]
 finish

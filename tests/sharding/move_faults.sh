@@ -36,7 +36,8 @@ hook() {
 moves() {
 	expect 0 move p/ --server "$(cat "$from.urls")" --to "$(cat "$to.urls")"
 	rm -f ./*.dead ./*.hook
-	eval "holds 0 \$url_$from; holds 1 \$url_$to; map_lacks \$url_$from copied"
+	eval "assert_key_count 0 \$url_$from; assert_key_count 1 \$url_$to;" \
+		"map_lacks \$url_$from copied"
 	ask 200 "$url_a/keys/p/1"
 	is_body "$1"
 	set -- "$from"
@@ -55,7 +56,7 @@ for event in $(seq $((seed % one_in + 1)) "$one_in" 16); do
 		[ \$(wc -l <events) != $event ] || : >\$3.dead
 	EOF
 	moves "$event"
-	complained 'trying again'
+	assert_stderr 'trying again'
 done
 
 # ---- A repair comes before each write, also one that changes the number of a removal ----
@@ -72,7 +73,7 @@ hook <<'EOF'
 echo >paused
 cat resumed
 EOF
-{ cat paused && { flatten "$url_b" "$url_a"; : >flattened; }; : >resumed; } &
+{ cat paused && { flatten_map "$url_b" "$url_a"; : >flattened; }; : >resumed; } &
 moves "$event"
 check "the number was raised" test -e flattened
 
@@ -101,7 +102,7 @@ slow_down() {
 # shellcheck disable=SC2016 # the hook expands it
 slow_down '[ "$(write slow)" = 204 ]'
 expect 3 move p/ --server "$(cat a.urls)" --to "$(cat b.urls)" --pause-max 1s
-complained 'must pause for about [0-9.]* s; raise --pause-max to [0-9]*s'
+assert_stderr 'must pause for about [0-9.]* s; raise --pause-max to [0-9]*s'
 check "the pause has lapsed by itself" grep -q 204 waited
 ask 204 -X PUT -d free "$url_a/keys/p/1"
 
@@ -109,7 +110,7 @@ ask 204 -X PUT -d free "$url_a/keys/p/1"
 slow_down '[ "$(wc -l <renewals)" -ge 9 ]'
 expect 0 move p/ --server "$(cat a.urls)" --to "$(cat b.urls)" --pause-max 60s
 check "renewals make the pause longer than two seconds" grep -q 503 waited
-complained '^round [0-9]*: [0-9]* values, [0-9]* bytes, backlog .*; writes are paused$'
+assert_stderr '^round [0-9]*: [0-9]* values, [0-9]* bytes, backlog .*; writes are paused$'
 ask 200 "$url_b/keys/p/1"
 is_body slow
 finish

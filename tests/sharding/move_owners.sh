@@ -40,15 +40,15 @@ stop TERM b
 mv storeb disk
 start b --listen "$host:7082"
 expect 3 move p/ --server "$url_a" --to "$url_c"
-complained 'was its disk lost'
+assert_stderr 'was its disk lost'
 expect 3 move p/ --server "$url_a" --to "$url_c" --force
 expect 3 move p/ --server "$url_a" --to "$url_a"
 expect 3 move p/ --server "$url_b" --to "$url_a"
-complained 'has no placement map.*--force'
+assert_stderr 'has no placement map.*--force'
 expect 3 move p/ --server "$url_a" --to "$url_b"
-complained 'has no copy; mount its disk'
+assert_stderr 'has no copy; mount its disk'
 expect 1 places --server "$url_a"
-complained 'no shard owns.*restore it'
+assert_stderr 'no shard owns.*restore it'
 check "the source is as it was" diff -r storea/logs logs_before
 for url in "$url_b" "$url_c"; do
 	ask 200 "$url/places"
@@ -84,7 +84,7 @@ stays() {
 
 renew_secure
 expect 3 move p/ --server "$url_a" --to "$secure" --tls-ca cert.pem --force
-complained 'source cannot reach the target.*certificate'
+assert_stderr 'source cannot reach the target.*certificate'
 stays "$url_a"
 ask 200 --cacert cert.pem "$secure/places"
 ! grep -q copying body || fail "the target still waits for the copy"
@@ -95,21 +95,21 @@ ask 201 -X PUT -d second "$url_a/keys/p/1"
 renew_secure --tls-client-ca cert.pem
 expect 3 move p/ --server "$url_a" --to "$secure" --tls-ca cert.pem --client-cert cert.pem \
 	--client-key key.pem
-complained 'source cannot reach the target'
+assert_stderr 'source cannot reach the target'
 stays "$url_a"
 
 # ---- A store on the way keeps its route if it cannot reach the target ----
 renew_secure
 move q/ "$url_a" "$url_c"
 expect 0 move p/ --server "$url_c" --to "$secure" --tls-ca cert.pem
-complained 'take an extra proxy hop'
+assert_stderr 'take an extra proxy hop'
 serves p/1 second "$url_c"
 
 # ---- The target cannot reach the source ----
 renew c
 ask 201 --cacert cert.pem -X PUT -d third "$secure/keys/p/2"
 expect 0 move p/2 --server "$secure" --to "$url_c" --tls-ca cert.pem
-complained 'target cannot reach the source'
+assert_stderr 'target cannot reach the source'
 
 # ---- Taking back from a target that may own the keys ----
 # step URL STATE MEMBERS: a step of a move of p/. $tag is the number in the reply.
@@ -133,12 +133,12 @@ hand_over() {
 renew_secure
 hand_over "$secure"
 expect 3 move p/ --take-back --server "$url_a"
-complained 'may be running.*--force'
+assert_stderr 'may be running.*--force'
 kill -STOP "$pid_b"
 expect 3 move p/ --take-back --server "$url_a" --tls-ca cert.pem --timeout-ms 300
 kill -CONT "$pid_b"
 expect 3 move p/ --take-back --server "$url_a" --tls-ca cert.pem --force
-complained 'has these keys'
+assert_stderr 'has these keys'
 # Only the command's own way to the target is closed: its proxy has stopped.
 renew c --listen "$host:7083"
 stop TERM c
@@ -164,16 +164,16 @@ start a
 step "$url_c" here "\"to\":\"$url_b\""
 step "$url_b" copying "\"at\":\"$url_c\",\"move\":$tag"
 expect 3 move p/ --take-back --server "$url_a"
-complained "has given them to $url_c"
+assert_stderr "has given them to $url_c"
 # It was restored.
 renew b --listen "$host:7082"
 ask 200 -X POST -T backup "$url_b/changes"
 expect 3 move p/ --take-back --server "$url_a"
-complained 'was restored'
+assert_stderr 'was restored'
 # Nothing listens.
 stop TERM b
 expect 0 move p/ --take-back --server "$url_a"
-complained 'never start that server'
+assert_stderr 'never start that server'
 start b
 
 # ---- The target loses its disk while the source has the last copy ----
@@ -185,7 +185,7 @@ step "$url_a" away "\"at\":\"$url_b\",\"move\":$tag,\"copied\":$tag"
 for prefix in p/ p/1; do
 	for force in '' --force; do
 		expect 3 move $prefix --server "$url_b" --to "$url_a" $force
-		complained "last copy of 'p/'.*--take-back --server $url_a"
+		assert_stderr "last copy of 'p/'.*--take-back --server $url_a"
 	done
 done
 expect 0 move p/ --take-back --server "$url_a"
@@ -207,7 +207,7 @@ as() {
 # differs TOKEN: p/ does not move from a to b, where TOKEN is an admin's.
 differs() {
 	expect 3 move p/ --server "$(as root "$url_a")" --to "$(as "$1" "$url_b")"
-	complained 'different tokens.*--force'
+	assert_stderr 'different tokens.*--force'
 	stays "$(as root "$url_a")"
 }
 

@@ -24,7 +24,7 @@ refused() {
 	shift 2
 	"$aryavarth" export --prefix p/ --server "$url_a" >before
 	expect 3 move p/ --server "$url_a" --to "$refused_url" "$@"
-	complained "$refused_pattern"
+	assert_stderr "$refused_pattern"
 	expect 0 export --prefix p/ --server "$url_a"
 	check "the keys are as they were: $refused_pattern" cmp before out
 }
@@ -42,7 +42,7 @@ state "$url_a" >state_a
 
 # ---- The prefix is not UTF-8 ----
 expect 2 move "$(printf 'p\377')" --server "$url_a" --to "$url_a"
-complained 'must be valid UTF-8'
+assert_stderr 'must be valid UTF-8'
 expect 0 move '' --server "$url_a" --to "$url_a"
 check "the empty prefix has a name" grep -q '^the empty prefix is already owned' out
 
@@ -79,7 +79,7 @@ expect 0 places --server "$url_a"
 state "$url_a" >state_a
 refused "$url_b" 'not ready.*disk'
 state "$url_a" | cmp - state_a || fail "a has changed for a target that is full"
-holds 0 "$url_b"
+assert_key_count 0 "$url_b"
 map_lacks "$url_b" copying
 takes_writes
 
@@ -105,7 +105,7 @@ expect 0 places --server "$url_a"
 ask 200 "$url_c/stats"
 check "the copy is gone" grep -q '"keys":1[,}]' body
 expect 3 move p/ --cancel --server "$url_a"
-complained 'no move of this prefix'
+assert_stderr 'no move of this prefix'
 expect 0 move p/ --server "$url_c" --to "$url_a"
 check "the abandoned copy does not count" grep -q 'already' out
 

@@ -138,7 +138,7 @@ run_until 'before.*"away"'
 roll_back b "$url_b"
 ends 3
 expect 3 move u/ --server "$url_a" --to "$url_b"
-complained take-back
+assert_stderr take-back
 expect 0 move u/ --take-back --server "$url_a"
 move u/ "$url_a" "$url_b"
 has_moved u/ u/late

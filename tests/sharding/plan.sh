@@ -35,8 +35,8 @@ refuses() {
 	reason=$1
 	shift
 	places 1 --plan "$@"
-	complained "$reason"
-	printed ''
+	assert_stderr "$reason"
+	assert_stdout ''
 }
 
 # Skewed: five folders with odd names have most keys. In each, few users have most keys.
@@ -127,7 +127,7 @@ ask 201 -u ":$token" -X PUT -d 1 "$url_c/keys/own"
 refuses 'has keys of its own' --to "$url_c"
 start d --tokens tokens --disk-reserve-bytes 1PiB
 places 0 --plan --to "$url_d"
-complained "$url_d would get [0-9]* bytes, but has only 0 free beyond its reserve"
+assert_stderr "$url_d would get [0-9]* bytes, but has only 0 free beyond its reserve"
 stop TERM d
 expect 0 places --plan --server "http://:$token@${url_a#*//}" --to "$url_b"
 says "^aryavarth move --server $url_a --to $url_b -- l "
@@ -141,7 +141,7 @@ says 'cannot be balanced:'
 expect 0 places --server "$url_a" --token-file monitor
 says "^$url_b  *-  *[0-9][0-9]*$"
 expect 1 places --plan --server "$url_a" --token-file monitor
-complained 'needs the permission admin'
+assert_stderr 'needs the permission admin'
 
 ask 204 -u ":$token" -X PUT "$url_b/places" \
 	-d "{\"x/\":{\"state\":\"copying\",\"at\":\"$url_a\",\"move\":999999}}"

@@ -37,7 +37,7 @@ answers() {
 }
 
 # Slow syncs keep node 2 behind for a while after it thaws.
-make_slow 50
+make_slow_wrapper 50
 start_steady
 stop TERM 2
 start_through slow 2

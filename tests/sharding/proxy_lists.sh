@@ -63,10 +63,10 @@ printf 'a/\nm/\nn/\nt/\nz/\n' >folders
 sed -n '/^m\/1\/003$/,/^m\/9\/002$/p' keys >middle
 grep ^m/ keys >below
 for url in "$url_a" "$url_b" "$url_c"; do
-	[ "$url" = "$url_b" ] || is_due || continue
+	[ "$url" = "$url_b" ] || is_sampled || continue
 	for limit in 1 5 1000; do
 		# A page for each key takes hundreds of requests.
-		[ $limit != 1 ] || is_due || continue
+		[ $limit != 1 ] || is_sampled || continue
 		pages "$url" "limit=$limit"
 		gives keys "$limit keys a page from $url"
 		pages "$url" "limit=$limit&reverse"

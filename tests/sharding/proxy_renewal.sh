@@ -85,7 +85,7 @@ is_problem place-unreachable
 check "the proxied watch ends" wait_for grep -q 'event=reply_cut_off.*CAs have changed' loga
 # The command still reaches both shards, but that is not enough.
 expect 1 places --server "$url_a" --tls-ca old.crt
-complained "$url_a: .*certificate.*its route for 'p/' does not work"
+assert_stderr "$url_a: .*certificate.*its route for 'p/' does not work"
 own new
 wait $following
 sees direct eight

@@ -10,10 +10,10 @@
 # shellcheck source=tests/lib/repair.sh
 . "$(dirname "$0")/../lib/repair.sh"
 
-up a "$a"
-up b "$b"
-up c "$c"
-up d "$d"
+start_at a "$a"
+start_at b "$b"
+start_at c "$c"
+start_at d "$d"
 for key in other p/1 q/1; do
 	ask 201 -X PUT -d "$key" "$a/keys/$key"
 done
@@ -42,13 +42,13 @@ for key in other p/1 q/1; do
 	serves "$key" "$key" "$a" "$b" "$d"
 done
 expect 0 places --server "$b"
-before=$(versions "$a" "$b" "$d")
+before=$(map_revisions "$a" "$b" "$d")
 expect 0 places --repair --server "$d"
 has out 'need no repair'
-check "a needless repair writes nothing" [ "$(versions "$a" "$b" "$d")" = "$before" ]
+check "a needless repair writes nothing" [ "$(map_revisions "$a" "$b" "$d")" = "$before" ]
 
 # ---- It is needed while a route names it. The address of --server gets into no route. ----
-up c "$c"
+start_at c "$c"
 misroute "$b" p/ "$c"
 expect 0 places --server "$c"
 ! grep -q 'switched off' out || fail "a shard in a route is said to be needless"
@@ -90,7 +90,7 @@ if has_command python3; then
 	python3 -B "$top/tests/lib/hook_proxy.py" b "$b" 2>/dev/null &
 	check "the second proxy listens" wait_for test -s b.urls
 	expect 1 places --set "$(id_of "$d")" "$proxy" --server "$(cat b.urls)"
-	complained "requests for 'p/' keep their route"
+	assert_stderr "requests for 'p/' keep their route"
 	has_routes "$a" "p/>$d,q/>$b"
 	has_routes "$b" ">$a,p/>$d,q/>here"
 fi
@@ -101,15 +101,15 @@ stop TERM a
 expect 1 places --repair --server "$b"
 check "the dead shard is named once" [ "$(count "$a" err)" = 1 ]
 has_routes "$d" ">$b,p/>here"
-up a "$a"
+start_at a "$a"
 stop TERM d
 misroute "$b" "" "$c"
 expect 1 places --repair --server "$b"
-complained 'when it is back'
+assert_stderr 'when it is back'
 has_routes "$b" ">$a,p/>$d,q/>here"
 move q/ "$a" "$c"
 check "a move only warns" grep -q "$d" moved
-up d "$d"
+start_at d "$d"
 expect 0 places --repair --server "$d"
 has_routes "$d" ">$a,p/>here,q/>$c"
 
@@ -117,12 +117,12 @@ has_routes "$d" ">$a,p/>here,q/>$c"
 stop TERM b
 move q/ "$a" "$d"
 stop TERM c
-up b "$b"
+start_at b "$b"
 expect 0 places --repair --server "$b"
 has_routes "$b" ">$a,p/>$d,q/>$d"
 
 # ---- Moving entries stay. The copy of a move that is over is abandoned, and removed. ----
-send_step "$d" q/ here "\"to\":\"$b\",\"move\":$(versions "$b" | tr -dc 0-9)"
+send_step "$d" q/ here "\"to\":\"$b\",\"move\":$(map_revisions "$b" | tr -dc 0-9)"
 number=$tag
 send_step "$b" q/ copying "\"at\":\"$d\",\"move\":$number"
 printf '%s\n' '{"cmd":"Set","key":"q/1","value":"copy"}' '{"cmd":"Mark"}' >lines
@@ -130,11 +130,11 @@ ask 200 -H 'Content-Type: application/x-ndjson' --data-binary @lines "$b/changes
 expect 0 places --repair --server "$b"
 ! grep -q 'switched off' out || fail "the target of a move is said to be needless"
 has_routes "$b" ">$a,p/>$d,q/>copying"
-holds 1 "$b"
+assert_key_count 1 "$b"
 send_step "$d" q/ here "\"move\":$number"
 expect 0 places --repair --server "$b"
 has_routes "$b" ">$a,p/>$d,q/>$d"
-holds 0 "$b"
+assert_key_count 0 "$b"
 ask 409 -X PUT -d "{\"q/\":{\"state\":\"copying\",\"at\":\"$d\",\"move\":$number}}" "$b/places"
 
 # ---- The source's old copy stays until the target has taken over ----
@@ -150,22 +150,22 @@ map_has "$d" copied
 send_step "$b" q/ here "$handed"
 expect 0 places --repair --server "$b"
 map_lacks "$d" copied
-holds 1 "$d"
+assert_key_count 1 "$d"
 move q/ "$b" "$d"
 
 # ---- An old copy of a directory answers to the same ID ----
 stop TERM a
 cp -r storea storee
-up a "$a"
-up e "$c"
+start_at a "$a"
+start_at e "$c"
 ask 204 -X PUT -d other "$a/keys/other"
 misroute "$b" "" "$c"
-before=$(versions "$a" "$b" "$c" "$d")
+before=$(map_revisions "$a" "$b" "$c" "$d")
 for option in --repair ''; do
 	expect 1 places $option --server "$b"
-	complained "two stores for shard $(id_of "$a")"
+	assert_stderr "two stores for shard $(id_of "$a")"
 done
-check "nothing is written" [ "$(versions "$a" "$b" "$c" "$d")" = "$before" ]
+check "nothing is written" [ "$(map_revisions "$a" "$b" "$c" "$d")" = "$before" ]
 stop TERM e
 misroute "$b" "" "$a"
 
@@ -175,21 +175,21 @@ move p/ "$a" "$b"
 stop TERM a
 rm -r storea
 mv storee storea
-up a "$a"
-before=$(versions "$a" "$b" "$d")
+start_at a "$a"
+before=$(map_revisions "$a" "$b" "$d")
 expect 1 places --repair --server "$b"
-complained "both own 'r/'"
-check "nothing is written" [ "$(versions "$a" "$b" "$d")" = "$before" ]
+assert_stderr "both own 'r/'"
+check "nothing is written" [ "$(map_revisions "$a" "$b" "$d")" = "$before" ]
 
 # ---- A frozen node is waited for once, and no shard gets the blame ----
 for name in a b d; do
 	stop TERM "$name"
 done
 rm -r storea storeb storec stored
-up a "$a"
-up b "$b"
-up c "$c"
-up d "$d"
+start_at a "$a"
+start_at b "$b"
+start_at c "$c"
+start_at d "$d"
 for prefix in p/ r/ s/; do
 	move "$prefix" "$a" "$b"
 done
@@ -207,7 +207,7 @@ stop TERM d
 # ---- The keys of a shard are lost for good, and an empty store gives its prefixes away ----
 stop TERM b
 rm -r storeb
-up b "$b"
+start_at b "$b"
 expect 0 move p/ --server "$b" --to "$c" --force
 ask 201 -X PUT -d new "$a/keys/p/1"
 ask 503 "$a/keys/r/1"
@@ -218,9 +218,9 @@ ask 404 "$c/keys/r/1"
 stop TERM a
 expect 0 move s/ --server "$b" --to "$c" --force
 stop TERM b
-up a "$a"
+start_at a "$a"
 expect 1 places --repair --server "$a"
-complained 'gone for good.*--force'
+assert_stderr 'gone for good.*--force'
 ask 503 "$a/keys/s/1"
 expect 0 places --repair --force --server "$a"
 has_routes "$a" "p/>$c,q/>$c,s/>$c"
@@ -232,5 +232,5 @@ stop TERM a
 start a --tokens tokens
 # shellcheck disable=SC2154 # `start` sets it
 expect 1 places --repair --server "$url_a" --token-file reader
-complained 'needs a token with the permission admin'
+assert_stderr 'needs a token with the permission admin'
 finish

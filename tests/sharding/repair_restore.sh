@@ -19,13 +19,13 @@ save() {
 # restore NAME URL [BACKUP]: starts an empty store NAME at URL, and imports a backup.
 restore() {
 	rm -rf "store$1"
-	up "$1" "$2"
+	start_at "$1" "$2"
 	ask 200 -X POST -T "${3-$1}.backup" "$2/changes"
 }
 
-up a "$a"
-up b "$b"
-up c "$c"
+start_at a "$a"
+start_at b "$b"
+start_at c "$c"
 for key in other p/1 q/1 r/1; do
 	ask 201 -X PUT -d "$key" "$a/keys/$key"
 done
@@ -44,7 +44,7 @@ stop TERM b
 restore b "$b"
 ask 409 -X PUT -d "{\"\":{\"state\":\"away\",\"at\":\"$a\"}}" "$b/places"
 expect 1 places --server "$a"
-complained 'was restored.*--repair'
+assert_stderr 'was restored.*--repair'
 expect 0 places --repair --server "$a"
 has out "$b was restored, and serves again"
 has_routes "$b" ">$a,p/>here,q/>$c,r/>here"
@@ -55,20 +55,20 @@ stop TERM a
 stop TERM b
 restore a "$a" early
 expect 1 places --repair --server "$a"
-complained 'when all other shards reply'
+assert_stderr 'when all other shards reply'
 ask 503 "$a/keys/other"
-up b "$b"
+start_at b "$b"
 expect 0 places --repair --server "$a"
 serves r/1 later "$a" "$b" "$c"
 serves other other "$a" "$b" "$c"
-holds 1 "$a"
+assert_key_count 1 "$a"
 
 # ---- A test restore takes no keys from the shard that is alive ----
 restore d "$d" b
 for words in --repair "--set $id_b $d" "--replace $id_b $d" ''; do
 	# shellcheck disable=SC2086 # these are words
 	expect 1 places $words --server "$d"
-	complained "two stores for shard $id_b"
+	assert_stderr "two stores for shard $id_b"
 done
 ask 503 "$d/keys/p/1"
 stop TERM d
@@ -77,7 +77,7 @@ stop TERM d
 stop TERM b
 restore b "$b" early_b
 expect 1 places --repair --server "$b"
-complained "'r/' is lost.*places --repair --force"
+assert_stderr "'r/' is lost.*places --repair --force"
 serves p/1 p/1 "$a" "$b" "$c"
 for url in "$a" "$b" "$c"; do
 	for target in keys/r/1 'keys?count&shards=all'; do
@@ -87,7 +87,7 @@ for url in "$a" "$b" "$c"; do
 	ask 503 -X PUT -d new "$url/keys/r/1"
 done
 expect 1 places --repair --server "$a"
-complained "'r/' is lost"
+assert_stderr "'r/' is lost"
 expect 1 places --server "$a"
 
 # ---- The operator accepts the loss, but not while a shard is silent ----
@@ -95,7 +95,7 @@ expect 2 places --force --server "$a"
 stop TERM c
 expect 1 places --repair --force --server "$a"
 ask 503 "$a/keys/r/1"
-up c "$c"
+start_at c "$c"
 expect 0 places --repair --force --server "$c"
 has out "^$b owns 'r/', whose keys are lost"
 ask 404 "$a/keys/r/1"
@@ -108,7 +108,7 @@ move r/in/ "$a" "$c"
 stop TERM b
 restore b "$b" early_b
 expect 1 places --repair --server "$b"
-complained "'r/' is lost"
+assert_stderr "'r/' is lost"
 expect 0 places --repair --force --server "$b"
 has out "^$b owns 'r/', whose keys are lost"
 has_routes "$b" ">$a,p/>here,q/>$c,r/>here,r/in/>$c"
@@ -124,8 +124,8 @@ restore c "$c"
 expect 0 places --set "$id_b" "$d" --server "$a"
 has_routes "$a" "p/>$d,q/>$c,r/>$d"
 serves r/1 later "$a" "$c" "$d"
-holds 1 "$a"
-holds 2 "$d"
+assert_key_count 1 "$a"
+assert_key_count 2 "$d"
 expect 0 places --server "$c"
 
 # ---- --set ----
@@ -134,21 +134,21 @@ for words in "--set 1" "--replace 1" "$b" "--repair $b" "--set 1 --replace 2 $b"
 	# shellcheck disable=SC2086 # these are words
 	expect 2 places $words --server "$a"
 done
-before=$(versions "$a" "$c" "$d")
+before=$(map_revisions "$a" "$c" "$d")
 expect 1 places --set "$id_b" "$d,$c" --server "$a"
-complained "$d and $c are different stores"
+assert_stderr "$d and $c are different stores"
 expect 1 places --set "$id_b" "$c,$d" --server "$a"
-complained "$c is shard $(id_of "$c"), not $id_b"
+assert_stderr "$c is shard $(id_of "$c"), not $id_b"
 expect 1 places --set "$id_b" "$d,$b" --server "$a"
-complained "$b.*nothing was changed"
+assert_stderr "$b.*nothing was changed"
 # shellcheck disable=SC2046 # a list of numbers
 expect 1 places --set "$id_b" "$d$(printf ",$b/%s" $(seq 2 10))" --server "$a"
-complained 'can have at most 9 addresses'
+assert_stderr 'can have at most 9 addresses'
 # shellcheck disable=SC2046 # a list of numbers
 expect 1 places --set "$id_b" "$d$(printf ",$b/%s" $(seq 2 9))" --server "$a"
-complained "$b/2: .*nothing was changed"
+assert_stderr "$b/2: .*nothing was changed"
 expect 0 places --set "$id_b" "$d,$d" --server "$a"
-check "nothing is written" [ "$(versions "$a" "$c" "$d")" = "$before" ]
+check "nothing is written" [ "$(map_revisions "$a" "$c" "$d")" = "$before" ]
 stop TERM b
 start b --listen 127.0.0.1:0
 alias=http://localhost:${url_b##*:}
@@ -161,17 +161,17 @@ move s/ "$a" "$url_b"
 check "all routes have both" [ "$(curl -qsS "$c/places" | grep -o "$alias" | wc -l)" = 3 ]
 move s/ "$a" "$a"
 stop TERM b
-up b "$b"
+start_at b "$b"
 expect 0 places --set "$id_b" "$b" --server "$c"
 
 # ---- A dead second address is a warning, and another store there is an error ----
 send_step "$a" p/ away "\"at\":\"$b\",\"also\":[\"$d\"],\"store\":$id_b"
 expect 0 places --server "$a"
 has out "^shard $id_b is at $b,$d$"
-complained "$d"
+assert_stderr "$d"
 restore d "$d" c
 expect 1 places --server "$a"
-complained "$d is shard $(id_of "$c"), but a route expects shard $id_b"
+assert_stderr "$d is shard $(id_of "$c"), but a route expects shard $id_b"
 stop TERM d
 
 # ---- --replace: the backup is of a version that has no shard IDs ----
@@ -180,9 +180,9 @@ sed 's/,\\"self\\":[0-9]*//; s/,"crc":"[^"]*"//; s/"seq":[0-9]*,//' b.backup >ol
 restore b "$b" old
 check "the successor has another ID" [ "$(id_of "$b")" != "$id_b" ]
 expect 1 places --repair --server "$a"
-complained 'places --replace'
+assert_stderr 'places --replace'
 expect 1 places --replace "$(id_of "$c")" "$b" --server "$a"
-complained 'two stores'
+assert_stderr 'two stores'
 expect 0 places --replace "$id_b" "$b" --server "$a"
 map_has "$c" "\"at\":\"$b\",\"store\":$(id_of "$b")"
 serves p/1 p/1 "$a" "$b" "$c"
@@ -190,18 +190,18 @@ expect 0 places --server "$a"
 
 # ---- The source is lost while the target has a complete copy, which may be newer ----
 save a "$a"
-send_step "$a" other here "\"to\":\"$c\",\"move\":$(versions "$c" | tr -dc 0-9)"
+send_step "$a" other here "\"to\":\"$c\",\"move\":$(map_revisions "$c" | tr -dc 0-9)"
 number=$tag
 send_step "$c" other copying "\"at\":\"$a\",\"move\":$number"
 send_step "$c" other copying "\"at\":\"$a\",\"move\":$number,\"copied\":$number"
 send_step "$a" other away "\"at\":\"$c\",\"move\":$number,\"copied\":$number"
 expect 1 places --repair --server "$b"
-complained "$a has given 'other' away"
+assert_stderr "$a has given 'other' away"
 save handed "$a"
 stop TERM a
 restore a "$a"
 expect 1 places --repair --server "$b"
-complained "$c has a copy that may be newer"
+assert_stderr "$c has a copy that may be newer"
 
 # ---- A backup that has the same copy gets it back, and the target is fenced ----
 stop TERM a

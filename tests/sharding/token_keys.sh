@@ -55,10 +55,10 @@ as here 0 set here/key new
 as here 0 undo --at "$before" --dry-run
 names_no_shard
 as here 0 undo --at "$before"
-printed 'sets 1\nremoves 0\nconflicts 0\n'
+assert_stdout 'sets 1\nremoves 0\nconflicts 0\n'
 names_no_shard
 as here 0 get here/key
-printed old
+assert_stdout old
 as here 0 export --at "$before"
 names_no_shard
 as here 0 export
@@ -68,9 +68,9 @@ names_no_shard
 
 for token in mixed away both; do
 	as $token 1 undo --at "$before"
-	complained 'Their keys are not undone'
+	assert_stderr 'Their keys are not undone'
 	as $token 0 export
-	complained shard
+	assert_stderr shard
 done
 as both 0 undo --at "$before" --prefix h
 names_no_shard

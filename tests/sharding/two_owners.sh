@@ -17,7 +17,7 @@ has_command python3 || { echo "skipped: needs python3"; exit 77; }
 copy_a() {
 	stop TERM a
 	cp -r storea "$1"
-	up a "$a"
+	start_at a "$a"
 }
 
 # put_back DIRECTORY: a starts with an older directory.
@@ -25,7 +25,7 @@ put_back() {
 	stop TERM a
 	rm -r storea
 	mv "$1" storea
-	up a "$a"
+	start_at a "$a"
 }
 
 # has_keys FILE KEYS: the file sets exactly these keys.
@@ -34,9 +34,9 @@ has_keys() {
 	[ "$has_keys" = "$2" ] || fail "$1 has the keys '$has_keys', not '$2'"
 }
 
-up a "$a"
-up b "$b"
-up c "$c"
+start_at a "$a"
+start_at b "$b"
+start_at c "$c"
 
 # ---- The winner has missed its first move, and has no map ----
 ask 201 -X PUT -d old "$a/keys/first/1"
@@ -47,7 +47,7 @@ put_back old
 expect 0 places first/ --winner "$a" --save first --server "$b"
 check "the newer value is saved" grep -q '"value":"new"' first
 serves first/1 old "$a" "$b"
-holds 0 "$b"
+assert_key_count 0 "$b"
 expect 0 places --server "$b"
 
 # ---- Two owners of p/. Only a owns p/a/, and only c owns p/c/ ----
@@ -66,7 +66,7 @@ ask 201 -X PUT -d third "$a/keys/p/c/1"
 put_back old
 # The old directory has missed the move of p/c/ too.
 expect 1 places p/c/ --winner "$c" --save nothing --server "$a"
-complained "both own 'p/'"
+assert_stderr "both own 'p/'"
 has_keys nothing ''
 head -c 3000000 /dev/urandom >large
 ask 201 -T large "$a/keys/p/large"
@@ -78,31 +78,31 @@ ask 201 -X PUT -d '{}' -H 'Content-Type: application/json' -H 'Aryavarth-Meta-Co
 for words in places "places --repair"; do
 	# shellcheck disable=SC2086 # these are words
 	expect 1 $words --server "$b"
-	complained "own 'p/'.*--winner"
+	assert_stderr "own 'p/'.*--winner"
 done
 for force in '' --force; do
 	expect 3 move q/ --server "$a" --to "$b" $force
-	complained --winner
+	assert_stderr --winner
 done
-before=$(versions "$a" "$b" "$c")
+before=$(map_revisions "$a" "$b" "$c")
 expect 1 places p/ --winner "$c" --save saved --server "$a"
-complained 'cannot win'
+assert_stderr 'cannot win'
 expect 1 places p/ --winner "$b" --save saved --server "$c"
-complained 'second owner'
+assert_stderr 'second owner'
 expect 1 places p/ --winner "$b" --save saved --server "$b"
-complained 'same shard'
+assert_stderr 'same shard'
 serve --dir unrelated --await-data
 expect 1 places p/ --winner "$server_url" --save saved --server "$a"
-complained 'no route links'
+assert_stderr 'no route links'
 ask 503 "$server_url/readyz"
 stop_server TERM
 expect 1 places p/ --winner "$b" --save first --server "$a"
-complained 'first exists'
+assert_stderr 'first exists'
 expect 1 places p/ --winner "$b" --save missing/saved --server "$a"
 expect 2 places p/ --winner "$b" --server "$a"
 ask 409 -X PUT -d "{\"p/\":{\"state\":\"here\",\"to\":\"$b\"},\"p/c/\":{\"state\":\"here\"}}" \
 	"$a/places"
-check "nothing is written" [ "$(versions "$a" "$b" "$c")" = "$before" -a ! -e saved ]
+check "nothing is written" [ "$(map_revisions "$a" "$b" "$c")" = "$before" -a ! -e saved ]
 
 # ---- The stale shard loses, and the command is killed after each step ----
 python3 -B "$top/tests/lib/hook_proxy.py" a "$a" 2>/dev/null &
@@ -139,8 +139,8 @@ check "only the parts of p/large are saved" \
 cp saved complete
 killed after '"away"'
 expect 1 places p/ --winner "$b" --save saved --server "$a"
-complained "both own 'q/'"
-holds 5 "$a"
+assert_stderr "both own 'q/'"
+assert_key_count 5 "$a"
 
 # ---- The stale shard wins ----
 expect 0 places q/ --winner "$a" --save newer --server "$b"
@@ -154,11 +154,11 @@ serves p/a/1 old "$a" "$b" "$c"
 serves p/c/1 third "$a" "$b" "$c"
 
 # ---- The file is an ordinary import ----
-before=$(versions "$a" "$b" "$c")
+before=$(map_revisions "$a" "$b" "$c")
 grep -e '"key":"p/large' -e '^{"cmd":"Part"' saved | "$aryavarth" import --server "$b" - >out
 check "one large value can be taken" grep -q '^sets 1$' out
 expect 0 import --server "$a" saved
-check "no map has changed" [ "$(versions "$a" "$b" "$c")" = "$before" ]
+check "no map has changed" [ "$(map_revisions "$a" "$b" "$c")" = "$before" ]
 serves p/1 old "$b"
 ask 200 "$b/keys/p/large"
 check "the large value is whole" cmp body large
@@ -169,9 +169,9 @@ check "the expiry is saved" grep -q 'p/typed.*"expires"' saved
 
 # ---- Stale routes ----
 stop TERM c
-up c "$d"
+start_at c "$d"
 expect 1 places --server "$a"
-complained 'may only have other addresses.*only if their disks are lost'
+assert_stderr 'may only have other addresses.*only if their disks are lost'
 expect 1 places --server "$d"
 check "no restore is suggested" sh -c '! grep restore err'
 line=$(sed -n 's/^ *aryavarth \(places --set\)/\1/p' err)
@@ -185,8 +185,8 @@ for name in a b c; do
 	stop TERM "$name"
 done
 rm -r storea storeb
-up a "$a"
-up b "$b"
+start_at a "$a"
+start_at b "$b"
 move p/ "$a" "$b"
 expect 0 set --dir recovered p/1 stale
 put_back recovered

@@ -17,7 +17,7 @@ need_python yaml jsonschema
 rounds=${rounds:-$((2 / one_in_few + 1))}
 
 build=single
-! can_share || build=clusters
+! has_cluster_support || build=clusters
 detect_jwts
 check "the stores do what the model says" env ONE_IN="$one_in" \
 	"$python" "$top/tests/together/random_test.py" "$aryavarth" $build "$seed" "$rounds"

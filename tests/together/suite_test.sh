@@ -14,7 +14,7 @@ need_python yaml jsonschema
 . "$(dirname "$0")/../lib/shell.sh"
 
 build=single
-! can_share || build=clusters
+! has_cluster_support || build=clusters
 detect_jwts
 check "requests mean the same" env ONE_IN="$one_in" \
 	"$python" "$top/tests/together/suite.py" "$aryavarth" $build "$only"

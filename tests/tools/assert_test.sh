@@ -46,8 +46,8 @@ is_caught "ask 404 $server_url/keys/none; is_problem other" "no '\"/problems/oth
 is_caught "ask 201 -X PUT -d one $server_url/keys/a; serves a two $server_url" 'is one, not two'
 is_caught 'keys=3; check "four keys" [ $keys -eq 4 ]' 'four keys: exit status 1: [ 3 -eq 4 ]'
 is_caught 'expect 3 version' 'exit status 0 instead of 3'
-is_caught 'expect 0 version; printed nothing' nothing
-is_caught 'expect 2 unknown; complained "no such text"' 'no such text'
+is_caught 'expect 0 version; assert_stdout nothing' nothing
+is_caught 'expect 2 unknown; assert_stderr "no such text"' 'no such text'
 is_caught 'echo text >"$work/file"; has file text TEXT' "no 'TEXT' in file"
 is_caught 'fails true'
 is_caught 'exits 2 false' 'false is 1, not 2'

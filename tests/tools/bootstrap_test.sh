@@ -102,13 +102,13 @@ check "another system builds without clusters" grep -q 'without clusters' out
 
 : >versions/jansson
 bootstrap 1 ubuntu/jammy
-complained 'installed, but not found: libjansson-dev'
+assert_stderr 'installed, but not found: libjansson-dev'
 
 mkdir upgrades
 echo 2.13.1 >upgrades/jansson
 bootstrap 1 ubuntu/jammy
-complained 'jansson 2.13.1 (needs 2.14)'
-complained 'the image .* or the archive'
+assert_stderr 'jansson 2.13.1 (needs 2.14)'
+assert_stderr 'the image .* or the archive'
 
 echo 2.14 >upgrades/jansson
 bootstrap 0 debian/trixie

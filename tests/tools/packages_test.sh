@@ -60,7 +60,7 @@ install() {
 }
 
 install 0 jq
-printed '==> installing jq\n[42/100] Unpacking jq (amd64)\n'
+assert_stdout '==> installing jq\n[42/100] Unpacking jq (amd64)\n'
 check "a sound system needs no repair" [ "$(count 'dpkg \|fix-broken' calls)" -eq 0 ]
 
 cat >locks <<'END'
@@ -74,7 +74,7 @@ check "a lock is no error" [ ! -s err ]
 check "it tries until the locks are free" [ "$(count update calls)" -eq 4 ]
 
 install 100 unknown
-complained 'Unable to locate package unknown'
+assert_stderr 'Unable to locate package unknown'
 check "another error is not tried again" [ "$(count unknown calls)" -eq 1 ]
 
 touch updates/0000

@@ -43,12 +43,12 @@ check "a new folder goes by tests/seconds" \
 	[ "$(in_order)" = 'tests/slow.sh tests/wrong.sh tests/quick.sh tests/absent.sh' ]
 
 bash script/test >err 2>&1 && fail "a failed test does not fail the script"
-complained '^\[[1-4]/4\] FAILED: tests/wrong.sh$'
-complained '^\[4/4\] '
-complained '^skipped tests/absent: no mounts$'
-complained '^skipped a part of tests/quick: no zsh$'
-complained '^FAILED: the cause$'
-complained '^1100$'
+assert_stderr '^\[[1-4]/4\] FAILED: tests/wrong.sh$'
+assert_stderr '^\[4/4\] '
+assert_stderr '^skipped tests/absent: no mounts$'
+assert_stderr '^skipped a part of tests/quick: no zsh$'
+assert_stderr '^FAILED: the cause$'
+assert_stderr '^1100$'
 check "only the end of a log is shown" [ "$(count '^1001$' err)" -eq 0 ]
 check "make's own summary is not" [ "$(count 'make\|TOTAL' err)" -eq 0 ]
 tail -n 4 err >out

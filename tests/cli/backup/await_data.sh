@@ -33,11 +33,11 @@ refused -H 'Content-Type: application/json' -d "[$line]" "$url_b/changes"
 refused -H 'Content-Type: application/x-ndjson' -d "$line" "$url_b/changes"
 echo "$line" >lines
 expect 3 import --server "$url_b" lines
-complained 'awaits data.*nothing was applied'
+assert_stderr 'awaits data.*nothing was applied'
 expect 3 backup --server "$url_b" nothing
-complained 'await-data'
+assert_stderr 'await-data'
 expect 1 places --server "$url_b"
-complained 'await-data'
+assert_stderr 'await-data'
 ask 503 "$url_b/readyz"
 check "the probe says why" grep -q '^\[-\]data failed' body
 ask 503 "$url_b/readyz?reads"
@@ -49,7 +49,7 @@ check "the metric agrees" grep -q '^aryavarth_ready 0' body
 move p/ "$url_a" "$url_b"
 ask 200 "$url_b/readyz"
 expect 0 backup --server "$url_a" f
-lose b
+destroy_stores b
 start b --await-data --listen "${url_b#http://}"
 refused "$url_b/keys/own"
 expect 0 restore f "$url_b"
@@ -64,7 +64,7 @@ start c --await-data --tokens tokens
 expect 0 export --changes --server "$url_b"
 grep '"p/1"' out >changes
 expect 3 import changes --server "$url_c" --token-file secret
-complained 'may write all keys'
+assert_stderr 'may write all keys'
 stop TERM c
 start c --await-data
 expect 0 restore --server "$url_c" empty

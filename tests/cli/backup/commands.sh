@@ -37,8 +37,8 @@ dated() {
 	mv "$(newest)" "$(newest | sed "s/-[0-9]*-[0-9]*-[0-9]*T/-$1T/; s/-move//")"
 }
 
-# flip FILE TEXT: damages the last TEXT in FILE.
-flip() {
+# corrupt_record FILE TEXT: damages the last TEXT in FILE.
+corrupt_record() {
 	printf '~' | dd of="$1" bs=1 conv=notrunc 2>/dev/null \
 		seek="$(grep -a -b -o -- "$2" "$1" | tail -n 1 | cut -d : -f 1)"
 }
@@ -64,7 +64,7 @@ refused() {
 	shift
 	cksum b/* >before
 	expect 3 backup --keep 1 "$@" b
-	complained "$refused_why"
+	assert_stderr "$refused_why"
 	cksum b/* >after
 	check "nothing changes after '$refused_why'" cmp before after
 	check "no download is left after '$refused_why'" [ ! -e b/.incoming ]
@@ -95,11 +95,11 @@ ln -s b link
 restores second link
 expect 0 import --dir imported "$(newest)"
 expect 3 restore --dir never --at 2001-01-01 b
-complained 'later than --at'
+assert_stderr 'later than --at'
 expect 2 restore --dir never --at soon b
 expect 3 restore --dir never missing
 expect 3 restore --dir never first_dir
-complained 'has no backup'
+assert_stderr 'has no backup'
 check "a refused restore creates no store" [ ! -e never ]
 
 # ---- Input that is intact, but no backup file ----
@@ -109,13 +109,13 @@ printf BZh9 >packed.bz2
 gzip -k second
 for input in 'packed.bz2 is compressed' 'second is an export' 'second.gz is an export'; do
 	expect 3 restore --dir never "${input%% *}"
-	complained "$input"
+	assert_stderr "$input"
 	check "'$input' is all that is said" [ "$(wc -l <err)" = 1 ]
 done
 mkfifo pipe
 for input in pipe -; do
 	expect 2 restore --dir never "$input"
-	complained 'not standard input or a pipe'
+	assert_stderr 'not standard input or a pipe'
 done
 expect 2 backup --server "$url_a" -
 check "no folder is named -" [ ! -e ./- ]
@@ -123,18 +123,18 @@ expect 0 restore --dir last_dir b
 last_seq=$(sed -n 's/^seq //p' out)
 restores second --at "$last_seq" b
 expect 3 restore --dir never --at $((last_seq + 1)) b
-complained "ends at revision $last_seq;"
+assert_stderr "ends at revision $last_seq;"
 
 # ---- A store that has keys ----
 expect 0 set --dir first_dir mine 1
 expect 3 restore --dir first_dir b
-complained 'has keys.*--merge'
+assert_stderr 'has keys.*--merge'
 expect 1 get --dir first_dir two
 expect 0 restore --dir first_dir --merge b
 expect 0 list --dir first_dir
-printed 'mine\none\ntwo\n'
+assert_stdout 'mine\none\ntwo\n'
 expect 3 restore --server "$url_a" b
-complained 'has keys.*--merge'
+assert_stderr 'has keys.*--merge'
 
 # ---- Rotation, beside foreign files and whatever the dates say ----
 echo notes | tee b/notes.jsonl b/backup-old.jsonl.gz b/README >/dev/null
@@ -166,25 +166,25 @@ damaged=$(newest)
 cp "$damaged" intact
 for damage in line mark cut no_mark; do
 	case $damage in
-	line) flip "$damaged" five ;;
-	mark) flip "$damaged" Mark ;;
+	line) corrupt_record "$damaged" five ;;
+	mark) corrupt_record "$damaged" Mark ;;
 	cut) truncate -s -9 "$damaged" ;;
 	no_mark) sed -i '$d' "$damaged" ;;
 	esac
 	expect 3 restore --dir never b
-	complained 'nothing was restored'
+	assert_stderr 'nothing was restored'
 	# shellcheck disable=SC2046 # the words of the advice
 	restores fourth $(sed -n 's/.*to get it, restore //p' err)
 	cp intact "$damaged"
 done
-flip "$damaged" one
+corrupt_record "$damaged" one
 expect 3 restore --dir never b
-complained 'restore --at [0-9]* b/backup-000003'
+assert_stderr 'restore --at [0-9]* b/backup-000003'
 check "damage creates no store" [ ! -e never ]
 cp "$damaged" broken
 back 0 --keep 2
-complained 'newest backup is damaged'
-complained 'does not count'
+assert_stderr 'newest backup is damaged'
+assert_stderr 'does not count'
 has_backup_numbers 2 3 4 5
 check "nothing is added to a damaged backup" cmp broken "$damaged"
 : >"$(newest)"
@@ -199,7 +199,7 @@ exec 9<b/.lock
 flock 9
 refused 'another backup or restore' --server "$url_a" --timeout-ms 1
 expect 3 restore --server "$url_a" --timeout-ms 1 b
-complained 'another backup or restore'
+assert_stderr 'another backup or restore'
 exec 9<&-
 callers=
 for _ in 1 2 3 4; do
@@ -234,9 +234,9 @@ for due in no yes; do
 	refused 'not store.*new folder' --dir new
 done
 expect 3 restore --server "$some" --merge b
-complained 'token is for some keys'
+assert_stderr 'token is for some keys'
 expect 3 restore --server "$url_a" --token-file reader.token --merge b
-complained 'nothing was applied'
+assert_stderr 'nothing was applied'
 check "a refused token gets no advice to repeat" [ "$(wc -l <err)" = 1 ]
 cp "$(newest)" intact
 : >"$(newest)"
@@ -250,11 +250,11 @@ expect 0 set --dir storea long 0123456789
 expect 0 backup --dir storea b
 "$aryavarth" export --dir storea >seventh
 expect 3 restore --dir never --max-value-bytes 9 b
-complained 'nothing was applied'
+assert_stderr 'nothing was applied'
 start c --max-value-bytes 9
 expect 3 restore --server "$url_c" b
-complained 'jsonl, line [0-9]'
-complained 'incomplete.*refuse it again'
+assert_stderr 'jsonl, line [0-9]'
+assert_stderr 'incomplete.*refuse it again'
 stop TERM c
 start c
 expect 0 restore --server "$url_c" --merge b
@@ -271,7 +271,7 @@ if [ -n "$can_trace" ]; then
 	dated 2001-01-01
 	LSAN_OPTIONS=detect_leaks=0 strace -o trace -e inject=pwrite64:error=ENOSPC:when=5 \
 		"$aryavarth" backup --server "$url_a" --keep 1 b 2>err && fail "no full disk"
-	complained 'No space.*changes are saved'
+	assert_stderr 'No space.*changes are saved'
 	remember seventh
 	mv "$(newest)" "$young"
 fi
@@ -279,7 +279,7 @@ head -c 12000000 /dev/urandom >large
 ask 201 -T large "$url_a/keys/large"
 check "a file may be too large" sh -c "trap '' XFSZ; ulimit -f 1000
 	! '$aryavarth' backup --server $url_a b 2>err"
-complained 'earlier ones were kept'
+assert_stderr 'earlier ones were kept'
 restores seventh b
 back 0
 put small 1
@@ -297,7 +297,7 @@ check "a large value comes back" cmp -s out large
 for option in '' --merge; do
 	check "a restore may find no room" sh -c "trap '' XFSZ; ulimit -f 10000
 		! '$aryavarth' restore --dir cramped $option b 2>err"
-	complained "incomplete.*run the same command again"
+	assert_stderr "incomplete.*run the same command again"
 done
 
 # ---- The scrub of a large file, and a clock that jumps ----
@@ -309,12 +309,12 @@ back_at() {
 	check "a backup at $1" env LD_PRELOAD="$work/wrong_clock.so" WRONG_CLOCK_FILE=clock \
 		"$aryavarth" backup --dir storea b 2>>err
 }
-flip "$(newest)" '"part":20,'
+corrupt_record "$(newest)" '"part":20,'
 : >err
 for minutes in 15 30 45 60; do
 	back_at $((minutes * 60))
 done
-complained 'newest backup is damaged'
+assert_stderr 'newest backup is damaged'
 has_backup_numbers 7 8 9
 expect 0 set --dir storea clock back
 back_at -200000
@@ -336,9 +336,9 @@ expect 3 restore --server "$url_b" b
 rm -r storec
 start c
 expect 0 restore --server "$url_c" b
-complained 'replace a lost shard.*places --repair.*Only to merge.*"here"'
+assert_stderr 'replace a lost shard.*places --repair.*Only to merge.*"here"'
 expect 3 restore --server "$url_c" b
-complained '--merge'
+assert_stderr '--merge'
 expect 0 restore --server "$url_c" --merge b
 ask 204 -X PUT -d "{\"cars/\":{\"state\":\"away\",\"at\":\"$url_b\"}}" "$url_c/places"
 ask 200 "$url_c/keys/small"

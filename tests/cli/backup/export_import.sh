@@ -23,16 +23,16 @@ cat >article.log <<'END'
 {"key":"username","value":"jane","cmd":"Set"}
 END
 expect 0 import article.log
-printed 'files 1\nlines 4\nsets 3\nremoves 1\nskipped 0\n'
+assert_stdout 'files 1\nlines 4\nsets 3\nremoves 1\nskipped 0\n'
 check "it only tells of the new store" [ "$(count -v 'created a new store' err)" -eq 0 ]
 expect 0 get username
-printed 'jane'
+assert_stdout 'jane'
 expect 0 get email
-printed 'john@example.com'
+assert_stdout 'john@example.com'
 expect 0 list
-printed 'email\nusername\n'
+assert_stdout 'email\nusername\n'
 expect 0 export
-printed '{"cmd":"Set","key":"email","value":"john@example.com"}
+assert_stdout '{"cmd":"Set","key":"email","value":"john@example.com"}
 {"cmd":"Set","key":"username","value":"jane"}\n'
 expect 0 verify
 
@@ -46,7 +46,8 @@ pipe_in about 0 <<END
 {"cmd":"Expire","key":"ended","prev":4}
 END
 expect 0 export --dir about
-printed "$(printf '{"cmd":"Set","key":"k","encoding":"gzip","meta":%s,"sha256":"%s","value":"v"}
+assert_stdout \
+	"$(printf '{"cmd":"Set","key":"k","encoding":"gzip","meta":%s,"sha256":"%s","value":"v"}
 {"cmd":"Set","key":"later","expires":9007199254740991,"value":"v"}' '{"a":"1","b":"2"}' "$sha")\n"
 cp out about.lines
 pipe_in about-again 0 <about.lines
@@ -75,7 +76,7 @@ check "and of one of parts" grep -q 'line 3: field "sha256" is not that of' err
 expect 1 get --dir parts p
 import_parts 0 1ff8d90276df0b978e8a657d1c4b0368a99eb880b9c559eb466177821d520216
 expect 0 get --dir parts p
-printed 'johnjo'
+assert_stdout 'johnjo'
 
 # A directory of such logs, given in the order of their numbers; a Get is in one of them.
 mkdir -p seed/logs
@@ -88,16 +89,16 @@ for n in 0 1 2 3 4 5 6 7 8 9 10 11; do
 done | awk '/"last","value"/ { n++ } { print > ("seed/logs/" n - 1 ".log") }'
 # shellcheck disable=SC2046
 expect 0 import --dir from-seed $(find seed/logs -name '*.log' | sort -t/ -k3n)
-printed 'files 12\nlines 59\nsets 24\nremoves 23\nskipped 12\n'
+assert_stdout 'files 12\nlines 59\nsets 24\nremoves 23\nskipped 12\n'
 expect 0 export --dir from-seed
-printed '{"cmd":"Set","key":"key11","value":"value11"}
+assert_stdout '{"cmd":"Set","key":"key11","value":"value11"}
 {"cmd":"Set","key":"last","value":"11"}\n'
 # In the order of a shell, 10.log before 2.log, older values would take the place of newer ones.
 expect 2 import --dir disordered seed/logs/*.log
-complained 'seed/logs/2.log is older than seed/logs/11.log'
+assert_stderr 'seed/logs/2.log is older than seed/logs/11.log'
 echo '{"cmd":"Rm","key":"between"}' >between
 expect 2 import --dir order seed/logs/11.log between ./seed/logs/2.log
-complained './seed/logs/2.log is older than seed/logs/11.log'
+assert_stderr './seed/logs/2.log is older than seed/logs/11.log'
 check "nothing is made of logs in disorder" [ ! -e disordered ]
 
 # Odd keys and values, by way of the server: a command line cannot hold a NUL.
@@ -155,12 +156,12 @@ expect 0 export --dir odd-store
 check "even into its own store" cmp exported out
 sed 's/"key":"big"/"key":"pig"/' odd-store/logs/0.log >changed
 expect 3 import --dir changed-store changed
-complained '^aryavarth: changed, line [0-9]*: the checksum'
+assert_stderr '^aryavarth: changed, line [0-9]*: the checksum'
 check "nothing is made" [ ! -e changed-store ]
 
 # A prefix.
 expect 0 export --dir odd-store --prefix a/
-printed '{"cmd":"Set","key":"a/b c","type":"text/plain","value":""}\n'
+assert_stdout '{"cmd":"Set","key":"a/b c","type":"text/plain","value":""}\n'
 
 # A bad line, in whichever file: nothing is applied, the store not even made.
 cat >good <<'END'
@@ -174,44 +175,44 @@ cat >bad <<'END'
 END
 cksum data/logs/* >before
 expect 3 import good bad
-printed ''
-complained '^aryavarth: bad, line 2: not JSON: .*; nothing was applied$'
+assert_stdout ''
+assert_stderr '^aryavarth: bad, line 2: not JSON: .*; nothing was applied$'
 expect 3 import bad good
 expect 3 import good missing
-complained 'missing'
+assert_stderr 'missing'
 expect 3 import good "$work"
-complained 'directory'
+assert_stderr 'directory'
 cksum data/logs/* >after
 check "nothing is changed" cmp before after
 expect 3 import --dir fresh good bad
 check "nothing is made" [ ! -e fresh ]
 printf '{"cmd":"Set","key":"%0100d","value":"12345"}\n' 0 >long
 expect 3 import --max-key-bytes 99 long
-complained 'long, line 1: .*--max-key-bytes'
+assert_stderr 'long, line 1: .*--max-key-bytes'
 expect 3 import --max-value-bytes 4 long
-complained 'long, line 1: .*--max-value-bytes'
+assert_stderr 'long, line 1: .*--max-value-bytes'
 expect 0 import --max-key-bytes 100 --max-value-bytes 5 long
 
 # Standard input is applied as it comes, up to the bad line, and says so.
 pipe_in data 3 <bad
 check "the line is named" grep -q '^aryavarth: -, line 2: .*; 1 lines were applied$' err
 expect 0 get good
-printed '2'
+assert_stdout '2'
 
 # A last line may lack its newline.
 printf '{"cmd":"Set","key":"last","value":"line"}' >short
 expect 0 import short
 expect 0 get last
-printed 'line'
+assert_stdout 'line'
 # Its lines may end as on Windows, and the first begin with a byte order mark.
 printf '\357\273\277%s\r\n' '{"cmd":"Set","key":"last","value":"marked"}' >marked
 expect 0 import marked
 expect 0 get last
-printed 'marked'
+assert_stdout 'marked'
 printf '\357\273\277' >marked
 expect 0 import marked
 expect 0 import empty
-printed 'files 1\nlines 0\nsets 0\nremoves 0\nskipped 0\n'
+assert_stdout 'files 1\nlines 0\nsets 0\nremoves 0\nskipped 0\n'
 
 # Many lines, so that the pipeline fills and logs rotate; the last one of each key counts.
 awk 'BEGIN { for (n = 0; n < 20000; n++)
@@ -224,6 +225,6 @@ expect 0 verify --dir many-store
 
 # What the store refuses is told with its line; with no room at all that is the first one.
 expect 3 import --dir full --disk-reserve-bytes 1048576GiB many
-printed ''
-complained '^aryavarth: many, line 1: .*; 0 lines were applied$'
+assert_stdout ''
+assert_stderr '^aryavarth: many, line 1: .*; 0 lines were applied$'
 finish

@@ -12,7 +12,7 @@
 # save DAY VALUE ARGUMENT...: sets the key, and makes a backup.
 save() {
 	expect 0 set --dir store key "$2"
-	back_on "$1" "${@:3}"
+	back_up_on_day "$1" "${@:3}"
 }
 
 # restores VALUE ARGUMENT...: sets $seq to the revision. The messages are in `warnings`.
@@ -28,7 +28,7 @@ restores() {
 # refuses PATTERN ARGUMENT...
 refuses() {
 	expect 3 restore --dir never "${@:2}"
-	complained "$1"
+	assert_stderr "$1"
 	check "a refused restore creates no store" [ ! -e never ]
 }
 
@@ -50,7 +50,7 @@ restores one --at "$first_seq" f
 # The compressed file finishes a restore that the plain one has begun.
 serve --dir served --max-value-bytes 1000
 expect 3 restore --server "$server_url" whole
-complained 'the restore is incomplete'
+assert_stderr 'the restore is incomplete'
 stop_server TERM
 serve --dir served
 expect 0 restore --server "$server_url" f
@@ -151,7 +151,7 @@ restores four f
 expect 0 set --dir other key other
 for wrong in other rolled_back; do
 	expect 3 backup --dir $wrong f
-	complained 'all backups were kept'
+	assert_stderr 'all backups were kept'
 done
 save -2 five --keep 1 f
 has_backups f 2

@@ -34,30 +34,30 @@ sort -u full >sorted
 tac full >turned
 
 expect 3 import --dir new inc-*
-complained '^aryavarth: inc-2, line 3: newer changes .*; .* give files .*; nothing was applied$'
+assert_stderr '^aryavarth: inc-2, line 3: newer changes .*; .* give files .*; nothing was applied$'
 expect 3 import --dir new sorted
-complained '^aryavarth: sorted, line [0-9]*: newer .*; keep the lines .*; nothing was applied$'
+assert_stderr '^aryavarth: sorted, line [0-9]*: newer .*; keep the lines .*; nothing was applied$'
 expect 3 import --dir new turned
-complained '^aryavarth: turned, line 3: seq .* 1 line above; .*; nothing was applied$'
+assert_stderr '^aryavarth: turned, line 3: seq .* 1 line above; .*; nothing was applied$'
 check "nothing is made" [ ! -e new ]
 # shellcheck disable=SC2086
 expect 0 import --dir new $in_order
 expect 0 get --dir new counter
-printed 10
+assert_stdout 10
 expect 0 import --dir new all all
 expect 0 import --dir new inc-3 all
 expect 0 get --dir new counter
-printed 10
+assert_stdout 10
 status=0
 "$aryavarth" import --dir new - <sorted >out 2>err || status=$?
 check "standard input is refused as well" [ $status -eq 3 ]
-complained '^aryavarth: -, line [0-9]*: .*; keep the lines '
+assert_stderr '^aryavarth: -, line [0-9]*: .*; keep the lines '
 
 # If a file has several backups, the last one tells how new it is.
 cat inc-3 inc-5 >pieces
 expect 0 import --dir new pieces inc-6 all
 expect 3 import --dir new all pieces
-complained '^aryavarth: pieces, line 6: newer changes'
+assert_stderr '^aryavarth: pieces, line 6: newer changes'
 
 # A server takes lines as they come, and names the one that is too old.
 serve --dir copy
@@ -73,7 +73,7 @@ post $in_order
 check "it takes them in order" [ "$status" = 200 ]
 expect 0 import --server "$server_url" all all
 expect 0 get --server "$server_url" counter
-printed 10
+assert_stdout 10
 expect 0 list --server "$server_url" --prefix only/
 check "all are there" [ "$(wc -l <out)" -eq 10 ]
 stop_server TERM
@@ -85,5 +85,5 @@ curl -sf -o other.lines "$server_url/changes" || fail "no backup"
 stop_server TERM
 expect 0 import --dir both all other.lines
 expect 0 get --dir both counter
-printed other
+assert_stdout other
 finish

@@ -11,7 +11,7 @@ need_python yaml jsonschema
 . "$(dirname "$0")/../../lib/shell.sh"
 
 detect_jwts
-can_share && clusters=yes || clusters=no
+has_cluster_support && clusters=yes || clusters=no
 check "a half-restored store awaits data" \
 	"$python" "$top/tests/cli/backup/killed_restore.py" "$aryavarth" $clusters
 finish

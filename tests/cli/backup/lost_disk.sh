@@ -141,8 +141,8 @@ script_page=tests/data/backup-script.md
 lines_page=tests/data/backup-lines.md
 for each in $script_page $lines_page; do
 	use "$each"
-	! is_due || lose_disk_after begin
-	! is_due || lose_disk_after 'begin hour'
+	! is_sampled || lose_disk_after begin
+	! is_sampled || lose_disk_after 'begin hour'
 	lose_disk_after 'begin hour night hour'
 done
 
@@ -181,7 +181,7 @@ for command in "$night" "$hour"; do
 	while [ "$rest" != "${rest#* && }" ]; do
 		begun="${begun:+$begun && }${rest%% && *}"
 		rest=${rest#* && }
-		is_due || continue
+		is_sampled || continue
 		write
 		as_cron "$begun"
 		check "complete after: $begun" newest_is_complete
@@ -219,7 +219,7 @@ restores_current() {
 
 # The script and the lines continue each other's files.
 for first in $script_page $lines_page; do
-	[ "$first" = $lines_page ] || is_due || continue
+	[ "$first" = $lines_page ] || is_sampled || continue
 	rm -r backup
 	mkdir backup
 	use "$first"
@@ -237,7 +237,7 @@ for first in $script_page $lines_page; do
 	check "restore reads the folder of $first" restores_current
 	before=$(cat backup/[0-9]*.jsonl | cksum)
 	expect 3 backup --dir restored backup
-	complained 'not store'
+	assert_stderr 'not store'
 	write
 	expect 0 backup --server "$url" --keep 1 backup
 	check "backup continues $first" restores_current
@@ -341,7 +341,7 @@ for action in begin full add; do
 		for kind in kill error overlap lost_disk; do
 			# `begin` takes whichever store it finds.
 			[ $action:$kind != begin:lost_disk ] || continue
-			! is_due || accident $kind $action "$step"
+			! is_sampled || accident $kind $action "$step"
 		done
 	done
 done

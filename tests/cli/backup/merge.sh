@@ -38,9 +38,9 @@ expect 0 rm --server "$url_b" aryavarth:restoring
 holds_text "$url_b" kept.lock earlier
 stop TERM b
 expect 0 restore --dir storeb --merge f
-complained 'held, and stays: kept.lock'
+assert_stderr 'held, and stays: kept.lock'
 expect 0 list --dir storeb
-printed 'Cargo.lock\nGemfile.lock\nkept.lock\nreplaced.lock\nstate.lock\n'
+assert_stdout 'Cargo.lock\nGemfile.lock\nkept.lock\nreplaced.lock\nstate.lock\n'
 rm -r storeb
 
 ask 200 -X DELETE "$url_a/keys/replaced?lock"
@@ -51,7 +51,7 @@ put Gemfile.lock new
 put state.lock '{"ID":"holder"}' # as version 0.2.0 stores a lock, without a mark
 put Cargo.lock new
 expect 0 restore --server "$url_a" --merge f
-complained 'held, and stays: released.lock'
+assert_stderr 'held, and stays: released.lock'
 holds_text "$url_a" released.lock holder
 holds_text "$url_a" replaced.lock holder
 holds_text "$url_a" state.lock '{"ID":"holder"}'
@@ -67,19 +67,19 @@ start b
 move p/ "$url_a" "$url_b"
 id_b=$(id_of "$url_b")
 expect 0 backup --server "$url_a" f
-lose b
+destroy_stores b
 start b --listen "${url_b#http://}"
 ask 201 -X PUT -d new "$url_b/keys/own"
 ask 201 -X PUT -d new "$url_b/keys/p/2"
 expect 2 restore f "$url_b" --force
 expect 3 restore f "$url_b" --merge
-complained 'Another shard owns this key: own$'
-complained '(1 in all); nothing was restored'
+assert_stderr 'Another shard owns this key: own$'
+assert_stderr '(1 in all); nothing was restored'
 expect 3 restore "f/shard-$id_b" --server "$url_b" --merge
-complained 'Another shard owns this key: own$'
+assert_stderr 'Another shard owns this key: own$'
 stop TERM b
 expect 3 restore "f/shard-$id_b" --dir storeb --merge
-complained 'Another shard owns this key: own$'
+assert_stderr 'Another shard owns this key: own$'
 start b --listen "${url_b#http://}"
 holds_text "$url_b" own new
 

@@ -13,7 +13,7 @@ save() {
 	for key; do
 		expect 0 set --dir store "$key" 1
 	done
-	back_on 0 f
+	back_up_on_day 0 f
 }
 
 # restores KEYS ARGUMENT...
@@ -30,7 +30,7 @@ restores() {
 refused() {
 	sed "$1" intact >"$file"
 	expect 3 restore --dir never f
-	complained "lines before it $2"
+	assert_stderr "lines before it $2"
 	check "no store is created" [ ! -e never ]
 }
 
@@ -59,7 +59,7 @@ rm "$file".append-*
 
 # ---- The next backup begins a new file ----
 save
-complained 'newest backup is damaged.*are missing'
+assert_stderr 'newest backup is damaged.*are missing'
 has_backups f '1 2-move'
 restores 'a b c d e' f
 rm "$(newest f)"

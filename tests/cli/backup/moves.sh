@@ -64,7 +64,7 @@ expect 0 restore fa --server "$url_a" --merge
 # ---- A store that refuses for good ----
 for file in fa/backup-000001-*; do
 	expect 3 restore "$file" --server "$url_a" --merge
-	complained 'nothing was applied'
+	assert_stderr 'nothing was applied'
 	check "there is no advice to repeat" [ "$(wc -l <err)" = 1 ]
 done
 
@@ -118,9 +118,9 @@ done
 rm -r storec
 start c --cache-bytes 1M
 expect 0 move s/ --server "$url_a" --to "$url_c"
-complained 'is a cache.*can be evicted'
+assert_stderr 'is a cache.*can be evicted'
 expect 3 move big/ --server "$url_a" --to "$url_c"
-complained 'larger than 90% of the cache.*--cancel'
+assert_stderr 'larger than 90% of the cache.*--cancel'
 ask 200 "$url_c/keys/s/1"
 expect 0 rm --server "$url_a" big/16
 move big/ "$url_a" "$url_c"
@@ -128,16 +128,16 @@ stop TERM c
 rm -r storec
 start c --cache-bytes 1M
 expect 0 restore daily --server "$url_c"
-complained 'is a cache.*evicts'
+assert_stderr 'is a cache.*evicts'
 stop TERM c
 expect 0 restore daily --merge --dir storec
-complained 'storec is a cache.*evicts'
+assert_stderr 'storec is a cache.*evicts'
 
 # ---- A directory ----
 stop TERM a
 rm -r fa
 expect 0 backup --dir storea fa
-complained 'is a shard.*use --server'
+assert_stderr 'is a shard.*use --server'
 expect 0 rm --dir storea before
 expect 0 backup --dir storea fa
 check "that is said once" [ ! -s err ]

@@ -48,7 +48,7 @@ check "no directory is made" [ ! -e data ]
 echo '{"cmd":"Set","key":"good","value":"1"}' >good
 echo '{"cmd":"Set"' >bad
 expect 3 import --server "$server_url" good bad
-complained '^aryavarth: bad, line 1: .*; nothing was applied$'
+assert_stderr '^aryavarth: bad, line 1: .*; nothing was applied$'
 expect 1 get good --server "$server_url"
 # All that a value has, under a key that no path can name.
 cat >facts <<'END'
@@ -61,7 +61,7 @@ cat good bad >both
 status=0
 "$aryavarth" import --server "$server_url" - <both >out 2>err || status=$?
 check "standard input is applied up to its bad line" [ $status -eq 3 ]
-complained '^aryavarth: -, line 2: .*; the lines before it were applied$'
+assert_stderr '^aryavarth: -, line 2: .*; the lines before it were applied$'
 expect 0 rm good --server "$server_url"
 
 # A backup by somebody who may not read all keys says so, and so does its restore.
@@ -69,7 +69,7 @@ printf '{"cmd":"Set","key":"part","value":"1"}\n{"cmd":"Mark","partial":true}\n'
 for where in "--dir partly" "--server $server_url"; do
 	# shellcheck disable=SC2086 # two words
 	expect 0 import $where partial
-	complained '^aryavarth: this backup is not complete: '
+	assert_stderr '^aryavarth: this backup is not complete: '
 done
 curl -sf -o answer -X POST -T partial "$server_url/changes" || fail "a partial backup"
 check "the reply says it as well" grep -q '"partial":true' answer
@@ -116,7 +116,7 @@ head -c 4194305 /dev/zero | tr '\0' x >text
 	printf '"}\n'
 } >large
 expect 3 import --server "$server_url" large
-complained '^aryavarth: large, line 1: http://.*the value has 4194305 bytes.*--max-value-bytes'
+assert_stderr '^aryavarth: large, line 1: http://.*the value has 4194305 bytes.*--max-value-bytes'
 stop_server TERM
 expect 0 export --dir local
 cp out wanted
@@ -127,12 +127,13 @@ expect 0 verify --dir remote
 
 # No server; a full disk, which takes removals.
 expect 3 import --server http://127.0.0.1:1 good
-complained '^aryavarth: http://.*; nothing was applied$'
+assert_stderr '^aryavarth: http://.*; nothing was applied$'
 serve --dir remote --disk-reserve-bytes 1048576GiB
 echo '{"cmd":"Rm","key":"k/1"}' >removal
 expect 0 import --server "$server_url" removal
 expect 3 import --server "$server_url" removal good
-complained '^aryavarth: good, line 1: http.*No space left.*; the lines before .*, and perhaps some'
+assert_stderr \
+	'^aryavarth: good, line 1: http.*No space left.*; the lines before .*, and perhaps some'
 stop_server TERM
 
 finish

@@ -69,11 +69,11 @@ roll_back
 expect 3 backup --server "$server_url" backups
 put new 6
 saves 2
-complained 'rolled back.* backups/backup-000001-'
+assert_stderr 'rolled back.* backups/backup-000001-'
 sh "$top/examples/backup/backup.sh" add script "$server_url" 2>err && fail "backup.sh has appended"
-complained 'status 409'
+assert_stderr 'status 409'
 archive && fail "archive.sh has appended"
-complained 409
+assert_stderr 409
 curl -sS "$server_url/changes?$resume&store=$(cat store)" >problem
 check "the problem names the timeline" grep -q 'changes-forgotten.*"timeline":[1-9]' problem
 check "it has the words that a released backup looks for" \
@@ -86,7 +86,7 @@ roll_back
 put other 9
 stop_server TERM
 saves 3 --dir data
-complained 'rolled back'
+assert_stderr 'rolled back'
 expect 0 restore --dir restored backups
 expect 0 list --dir data
 mv out keys
@@ -113,7 +113,7 @@ expect 0 list --dir data --checkpoint-bytes-min 1
 serve --dir data
 put kept 1
 saves 3 --server "$server_url" --keep 1
-complained 'rolled back'
+assert_stderr 'rolled back'
 check "the lost write is still there" grep -q '"key":"gone1"' backups/backup-000004-*
 
 # A salvage drops a write, and makes another store.
@@ -124,6 +124,6 @@ sed -i 's/"damaged1"/"damaged2"/' data/logs/*.log
 run salvage data salvaged
 serve --dir salvaged
 expect 3 backup --server "$server_url" backups
-complained 'and not store'
+assert_stderr 'and not store'
 stop_server TERM
 finish

@@ -26,24 +26,24 @@ run_script() {
 
 expect 0 set --dir store key 1
 for day in -2 -1 0; do
-	back_on $day --keep 3 f
+	back_up_on_day $day --keep 3 f
 done
 for event in drop_tombstone damage drop_tombstone run_script drop_tombstone drop_tombstone; do
 	$event
-	back_on 0 --keep 3 f
+	back_up_on_day 0 --keep 3 f
 done
 has_backups f '1 2 3 7-move 8-move 9-move'
 
 # ---- A day on which every call needs a full backup ----
 for day in 1 1 2 2; do
 	drop_tombstone
-	back_on $day --keep 3 f
+	back_up_on_day $day --keep 3 f
 done
 has_backups f '3 9-move 10 11-move 12 13-move'
 
 # ---- A clock that jumps back and forth begins one day ----
 for day in 400 2 400 2; do
-	back_on $day --keep 3 f
+	back_up_on_day $day --keep 3 f
 done
 has_backups f '10 11-move 12 13-move 14'
 finish

@@ -14,7 +14,7 @@ save() {
 	shift 2
 	for day; do
 		expect 0 set --dir store state "$folder $day"
-		back_on "$day" --keep "$keep" "$folder"
+		back_up_on_day "$day" --keep "$keep" "$folder"
 	done
 }
 
@@ -45,9 +45,9 @@ refused() {
 	for command in 'restore --dir never' 'backup --dir store --keep 1'; do
 		# shellcheck disable=SC2086 # these are words
 		expect 3 $command copy
-		complained "has $# series"
+		assert_stderr "has $# series"
 		for folder; do
-			complained " copy/$(basename "$(newest "$folder")")"
+			assert_stderr " copy/$(basename "$(newest "$folder")")"
 		done
 	done
 	cksum copy/* >after
@@ -69,7 +69,7 @@ refused low high next
 refused old_low old_next
 refused old_high old_next
 expect 3 restore --dir never --at 1s copy
-complained 'has 2 series'
+assert_stderr 'has 2 series'
 restores 'next -4' "copy/$(basename "$(newest next)")"
 
 # ---- After a rollback, the revisions agree with the numbers ----

@@ -44,7 +44,7 @@ has_saved() {
 fails() {
 	cp f/manifest.jsonl manifest
 	back 3
-	complained "$1"
+	assert_stderr "$1"
 	check "the manifest stays" cmp manifest f/manifest.jsonl
 }
 
@@ -67,14 +67,14 @@ for key in own p/1 p/in/1 q/1 r/1; do
 	put $key 1
 done
 back 0
-remember single
+record_keys single
 before=$(sed -n '$s/{"seq":\([0-9]*\).*/\1/p' f/backup-*)
 put own 2
-spread
+distribute_prefixes
 back 0 --keep 1
 check "a backup is silent" [ ! -s err ]
 check "the first backup as a shard begins no day" ls "f/shard-$id_a"/backup-*-move.jsonl
-remember spread
+record_keys spread
 has_saved spread
 check "the manifest names the owner" \
 	grep -q "\"shard\":$id_c,.*\"urls\":\"$url_c\",\"owns\":\[\"p/in/\"\]" f/manifest.jsonl
@@ -89,14 +89,14 @@ back 0
 expect 0 places --repair --server "$url_a"
 back 0
 check "each shard has one file" [ "$(files f/shard-*)" -eq 3 ]
-remember changed
+record_keys changed
 has_saved changed
 
 # ---- Other folders and modes ----
 back 3 --one-shard
-complained 'backups of all shards'
+assert_stderr 'backups of all shards'
 expect 3 backup --dir single f
-complained 'backups of all shards'
+assert_stderr 'backups of all shards'
 expect 0 backup --server "$url_b" --one-shard alone
 expect 0 backup --server "$url_b" alone
 check "a shard's folder stays that" [ "$(find alone -name '*.jsonl' | wc -l)" -eq 1 ]
@@ -106,13 +106,13 @@ expect 0 set --server "$url_d" aryavarth:places "{\"p/\":{\"state\":\"away\",\"a
 expect 0 backup --server "$url_d" plain
 check "a client's value is no placement map" [ "$(find plain -name 'shard-*' | wc -l)" -eq 0 ]
 expect 0 backup --server "$url_d" f
-complained 'has no placement map'
+assert_stderr 'has no placement map'
 expect 0 rm --server "$url_d" aryavarth:places
 move x/ "$url_d" "$url_e"
 expect 3 backup --server "$url_d" f
-complained 'another store'
+assert_stderr 'another store'
 check "the other store has no folder" [ "$(find f -name 'shard-*' | wc -l)" -eq 3 ]
-lose d e
+destroy_stores d e
 
 # ---- A move between the backups of two shards ----
 # The backup waits for the lock of b's folder, and has saved a by then.
@@ -156,7 +156,7 @@ if [ -n "$can_trace" ]; then
 	move q/ "$url_a" "$url_b"
 	put own 3
 	put q/1 3
-	remember moved
+	record_keys moved
 	age "f/shard-$id_a"
 	age "f/shard-$id_b"
 	mv f pristine
@@ -182,12 +182,12 @@ fails "shard-$id_b has 2 series"
 rm "$second"
 
 # ---- A damaged manifest ----
-remember last
+record_keys last
 sed -i 's/"seq":/"seq":1/' f/manifest.jsonl
 expect 3 restore --dir none f
-complained 'manifest.jsonl is damaged.*one by one'
+assert_stderr 'manifest.jsonl is damaged.*one by one'
 back 0
-complained 'manifest.jsonl is damaged'
+assert_stderr 'manifest.jsonl is damaged'
 has_saved last
 
 # ---- Tokens ----
@@ -213,28 +213,28 @@ ARYAVARTH_TOKEN="admin"
 # ---- A retired shard ----
 move p/in/ "$url_c" "$url_b"
 move r/ "$url_c" "$url_b"
-lose c
+destroy_stores c
 back 0
 check "two shards are left" [ "$(wc -l <f/manifest.jsonl)" -eq 2 ]
 has_saved last
 
 # ---- A shard that is down, or has lost its disk ----
 put own 4
-lose b
+destroy_stores b
 fails "shard $id_b: .*${url_b#http://}"
 check "the other shard is saved" grep -qr '"key":"own".*"value":"4"' "f/shard-$id_a"
 start b --listen "${url_b#http://}"
 fails "shard $id_b: "
 expect 3 backup --server "$url_b" f
-complained 'was its disk lost'
+assert_stderr 'was its disk lost'
 has_saved last
 
 # ---- The restore needs admin, and one password serves for all shards ----
-lose b
+destroy_stores b
 start b --tokens tokens
 unset ARYAVARTH_TOKEN
 expect 3 restore f "$id_b=http://x:reader@${url_b#http://}"
-complained 'permission admin'
+assert_stderr 'permission admin'
 expect 0 restore f "$id_b=http://x:admin@${url_b#http://}"
 expect 0 get --server "http://x:admin@${url_a#http://}" p/in/1
 finish

@@ -21,20 +21,20 @@ start a
 start b
 start c
 save unsharded
-spread
+distribute_prefixes
 save compressed
-remember compressed
+record_keys compressed
 gzip -r f
 cp -r f compressed
 save mixed
-remember mixed
+record_keys mixed
 for file in compressed/*.gz compressed/*/*.gz; do
 	check "backup keeps $file" cmp -s "$file" "f/${file#*/}"
 done
 gzip f/"shard-$id_b"/*.jsonl
 mv f mixed
 for folder in compressed mixed; do
-	renew a b c
+	replace_stores a b c
 	restore_all 0 $folder
 	has_keys $folder
 done

@@ -46,7 +46,7 @@ finishes() {
 
 # is_refused ARGUMENT...: the command fails at a new store b, which refuses the large value.
 is_refused() {
-	lose b
+	destroy_stores b
 	start b --max-value-bytes 1MiB
 	expect 3 "$@" --server "$url_b"
 	stop TERM b
@@ -54,25 +54,25 @@ is_refused() {
 }
 
 is_refused restore "f/shard-$id_b"
-complained 'the restore is incomplete'
+assert_stderr 'the restore is incomplete'
 finishes restore --merge "f/shard-$id_b"
 
 is_refused import b.export
 finishes import b.export
 
-lose b
+destroy_stores b
 "$aryavarth" token limited write p/ >tokens 2>secret
 start b --tokens tokens
 expect 3 import b.export --server "$url_b" --token-file secret
-complained 'placement map.*Not allowed.*nothing was applied'
+assert_stderr 'placement map.*Not allowed.*nothing was applied'
 
 # No file can have the large value, as on a small disk.
-lose b
+destroy_stores b
 (
 	ulimit -f 2000
 	expect 3 restore --dir storeb "f/shard-$id_b"
 )
-complained 'the restore is incomplete'
+assert_stderr 'the restore is incomplete'
 start b
 finishes restore --merge "f/shard-$id_b"
 finish

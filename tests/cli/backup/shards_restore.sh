@@ -22,7 +22,7 @@ refuses() {
 	refusal_status=$1
 	shift 2
 	expect "$refusal_status" restore "$@"
-	complained "$refusal"
+	assert_stderr "$refusal"
 	ask 200 "$url_a/places"
 	is_body '{}'
 }
@@ -40,15 +40,15 @@ for key in own p/1 p/in/1 q/1; do
 	put $key 1
 done
 expect 0 set --server "$url_a" --ttl 1h p/ttl 1
-spread
+distribute_prefixes
 expect 0 backup --server "$url_a" f
-remember early
+record_keys early
 early=$(time_of f "$id_c")
 put p/in/1 2
 expect 0 rm --server "$url_a" p/1
 move q/ "$url_a" "$url_b"
 expect 0 backup --server "$url_a" f
-remember late
+record_keys late
 # Shard a is saved first, so at this time only its backup knows of the move.
 between=$(time_of f "$id_a")
 old_a=$url_a
@@ -57,8 +57,8 @@ old_c=$url_c
 
 # ---- Refusals ----
 restore_all 3 f
-complained 'never lost'
-renew a b c
+assert_stderr 'never lost'
+replace_stores a b c
 refuses 3 "shard $id_c was at $old_c, and owned \[\"p/in/\"\]" f "$id_a=$url_a" "$id_b=$url_b"
 refuses 2 'names no shard' f "$id_a=$url_a" "1=$url_b"
 refuses 2 'same shard' f "$id_a=$url_a" "$old_a=$url_b"
@@ -104,7 +104,7 @@ refuses 3 "shard-$id_a has 2 series" mixed --server "$url_a"
 expect 0 backup --server "$url_b" unsharded
 cp -R f/. unsharded
 refuses 3 'unsharded has 2 series' unsharded --server "$url_a"
-complained 'unsharded/manifest.jsonl'
+assert_stderr 'unsharded/manifest.jsonl'
 expect 0 set --server "$url_c" mine 1
 refuses 3 "shard $id_c: the store has keys" f "$@"
 expect 0 rm --server "$url_c" mine
@@ -114,14 +114,14 @@ restore_all 0 f --at "$early"
 has_keys early
 
 # ---- The recipe: by old addresses, and nine for one shard ----
-renew a b c
+replace_stores a b c
 expect 0 restore f "$old_a=$url_a$(printf ",$url_a/%s" 1 2 3 4 5 6 7 8)" "$old_b=$url_b" \
 	"$old_c=$url_c"
 has_keys late
 put own 'since the restore'
-remember written
+record_keys written
 restore_all 0 f
-complained 'serves already'
+assert_stderr 'serves already'
 has_keys written
 
 # ---- The same folder goes on, and keeps the backups from before ----
@@ -130,7 +130,7 @@ check "each shard has a second folder" [ "$(find f -name 'shard-*' | wc -l)" -eq
 
 # ---- One shard beside living ones ----
 put p/in/1 3
-remember newest
+record_keys newest
 old_b=$url_b
 stop TERM b
 expect 3 backup --server "$url_a" f
@@ -138,7 +138,7 @@ start b --listen "${old_b#http://}"
 # A route of an earlier version has no shard ID, and may lead through the lost shard.
 send_step "$url_b" q away "\"at\":\"$url_c\""
 dead_c=$(echo "$url_c" | sed 's/:[0-9]*$/:1/')
-renew c
+replace_stores c
 expect 0 restore f "$id_c=$dead_c,$url_c"
 map_lacks "$url_a" "\"at\":\"$dead_c\""
 has_keys newest
@@ -146,8 +146,8 @@ expect 0 backup --server "$url_a" f
 # The keys of q/ move after the backup, and must not come back to b.
 move q/ "$url_b" "$url_c"
 put q/1 4
-remember moved
-lose b
+record_keys moved
+destroy_stores b
 start b --listen "${old_b#http://}"
 expect 0 restore f "$url_b"
 has_keys moved
@@ -156,24 +156,24 @@ has_keys moved
 send_step "$url_a" own here "\"to\":\"$url_c\""
 send_step "$url_c" own copying "\"at\":\"$url_a\",\"move\":$tag"
 expect 0 backup --server "$url_a" f
-lose a b c
+destroy_stores a b c
 start a
 start b --max-value-bytes 1 --max-key-bytes 2
 start c
 restore_all 3 f
-complained "shard $id_b is incomplete"
+assert_stderr "shard $id_b is incomplete"
 ask 503 "$url_a/keys/own"
-renew b
+replace_stores b
 restore_all 0 f
 has_keys moved
 
 # ---- No repair lets a shard serve a part of its backup ----
-renew a b
-lose c
+replace_stores a b
+destroy_stores c
 start c --disk-reserve-bytes 1PiB
 restore_all 3 f
 expect 1 places --server "$url_a" --set "$id_c" "$url_c"
-complained 'the restore is incomplete'
+assert_stderr 'the restore is incomplete'
 ask 503 "$url_c/keys/p/in/1"
 stop TERM c
 start c
@@ -182,7 +182,7 @@ has_keys moved
 
 # ---- A kill at any request ----
 when=1
-while [ -n "$can_trace" ] && renew a b c &&
+while [ -n "$can_trace" ] && replace_stores a b c &&
 	is_killed sendto $when restore f "$id_a=$url_a" "$id_b=$url_b" "$id_c=$url_c"; do
 	restore_all 0 f
 	has_keys moved
@@ -195,7 +195,7 @@ done
 stale() {
 	cp g/manifest.jsonl manifest
 	expect 3 backup --server "$2" g
-	complained "$1"
+	assert_stderr "$1"
 	check "the manifest stays" cmp manifest g/manifest.jsonl
 }
 
@@ -211,11 +211,11 @@ start d
 start e
 start t
 expect 0 restore g "$id_a=$url_d" "$id_b=$url_e" "$id_c=$url_t"
-lose d e t
+destroy_stores d e t
 has_keys moved
 start d
 expect 3 restore g "$id_b=$url_d"
-complained "shard $id_b still serves at $url_b"
+assert_stderr "shard $id_b still serves at $url_b"
 ask 200 "$url_d/places"
 is_body '{}'
 stop TERM b
@@ -241,10 +241,10 @@ ask 200 "$url_a/keys/p/1"
 is_body successor
 expect 0 backup --server "$url_a" g
 # A restored store can be stale, too.
-lose e
+destroy_stores e
 resume d
 stale 'is a stale store' "$url_d"
-renew d
+replace_stores d
 expect 0 restore g "$id_b=$url_d"
 expect 0 backup --server "$url_a" g
 resume b
@@ -269,10 +269,10 @@ expect 0 import --server "$url_e" old.backup
 expect 0 places --replace "$id_b" "$url_e" --server "$url_a"
 expect 0 backup --server "$url_a" replaced
 id_e=$(id_of "$url_e")
-lose e
+destroy_stores e
 resume d
 expect 3 backup --server "$url_d" replaced
-complained "may be a stale store: a route gives its keys to shard $id_e"
+assert_stderr "may be a stale store: a route gives its keys to shard $id_e"
 expect 0 places --replace "$id_e" "$url_d" --server "$url_a"
 expect 0 backup --server "$url_a" replaced
 
@@ -291,23 +291,23 @@ if [ -n "$can_trace" ]; then
 	start e
 	kill -STOP "$pid_e"
 	asks_e 1 backup --server "$url_e,$url_a" h
-	renew d
+	replace_stores d
 	asks_e 1 restore g "$id_b=$url_e,$url_d"
-	renew d
+	replace_stores d
 	asks_e 1 restore --server "$url_e,$url_d" g
-	lose e
+	destroy_stores e
 fi
-lose d
+destroy_stores d
 resume b
 
 # ---- The command of a store without shards restores the first, and names the others ----
-renew a
+replace_stores a
 expect 0 restore --server "$url_a" f
-complained "only the first of these shards"
-complained "shard $id_b was at"
+assert_stderr "only the first of these shards"
+assert_stderr "shard $id_b was at"
 
 # ---- All shards into one store ----
-renew a
+replace_stores a
 sed 's/{"shard":\([0-9]*\),"store":\([0-9]*\).*/shard-\1-\2/' f/manifest.jsonl >folders
 while read -r folder; do
 	expect 0 restore --server "$url_a" --merge "f/$folder"

@@ -18,7 +18,7 @@ put p/key value
 move p/ "$url_a" "$url_b"
 id_b=$(id_of "$url_b")
 expect 0 backup --server "$url_a" f
-renew b
+replace_stores b
 spawn logp python3 -B "$top/tests/lib/hook_proxy.py" b "$url_b"
 check "the proxy listens" wait_for test -s b.urls
 node=$(cut -d , -f 1 b.urls)
@@ -38,7 +38,7 @@ SECONDS=0
 expect 3 restore f "$id_b=$node"
 # A lower bound, which a slow host cannot break.
 check "the attempts outlast an election" [ $SECONDS -ge 7 ]
-complained 'is incomplete.*run the same command again'
+assert_stderr 'is incomplete.*run the same command again'
 equals "the number of attempts" "$(wc -l <writes)" 5
 ask 503 "$url_b/keys/p/key"
 

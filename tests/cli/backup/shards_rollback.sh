@@ -21,7 +21,7 @@ back() {
 refused() {
 	cp f/manifest.jsonl manifest
 	back 3 "$2"
-	complained "$1"
+	assert_stderr "$1"
 	check "the manifest stays" cmp manifest f/manifest.jsonl
 }
 
@@ -38,7 +38,7 @@ done
 for key in own p/1 p/in/1; do
 	put $key 1
 done
-spread
+distribute_prefixes
 cp -R storeb snapshot
 put p/lost 1
 back 0 3
@@ -47,14 +47,14 @@ back 0 3
 stop TERM b
 replace_b snapshot
 refused "shard $id_b: .*older copy" 3
-complained 'a shard was not saved; .*restored$'
+assert_stderr 'a shard was not saved; .*restored$'
 put p/new 1
 back 0 4
-complained "rolled back.* f/shard-$id_b/backup-.*-$id_b.jsonl"
+assert_stderr "rolled back.* f/shard-$id_b/backup-.*-$id_b.jsonl"
 put p/damaged 1
 back 0 4
 check "the next backup is silent" [ ! -s err ]
-remember rolled_back
+record_keys rolled_back
 cp -R f rolled_back
 
 # ---- A salvage: the shard is another store, which gets another folder ----
@@ -66,13 +66,13 @@ refused "owner of 'p/' is missing" 4
 expect 0 places --repair --server "$url_a"
 back 0 5
 check "the new folder has the backup" test -s "f/shard-$id_b"-*/backup-*
-remember salvaged
+record_keys salvaged
 check "the salvage has dropped a write" [ "$(count p/damaged salvaged.keys)" -eq 0 ]
 
-renew a b c
+replace_stores a b c
 restore_all 0 f
 has_keys salvaged
-renew a b c
+replace_stores a b c
 restore_all 0 rolled_back
 has_keys rolled_back
 finish

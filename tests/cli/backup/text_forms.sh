@@ -80,14 +80,14 @@ names_utf16 POST /changes '[{"cmd":"Rm","key":"text"}]'
 names_utf16 PATCH /keys/text '{"a":1}'
 names_utf16 PUT /places '{"":{"state":"here"}}'
 exits 2 "$aryavarth" patch text - --server "$server_url" <wide 2>err
-complained 'the patch .* UTF-16'
+assert_stderr 'the patch .* UTF-16'
 stop_server TERM
 same sent-all "all over HTTP"
 
 # refused FORM PATTERN: FORM is not imported, and the message has PATTERN.
 refused() {
 	expect 3 import --dir refused "$1"
-	complained "$2"
+	assert_stderr "$2"
 }
 sed 's/line /lime /' pretty >changed
 refused changed 'changed, line 1: the checksum does not match'

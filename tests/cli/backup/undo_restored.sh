@@ -72,9 +72,9 @@ stop_server TERM
 serve --dir posted
 is_guarded "after a compaction and a restart"
 expect 3 undo --server "$server_url" --at 1h
-complained 'a backup was restored'
+assert_stderr 'a backup was restored'
 expect 2 undo --server "$server_url" --at 1797345000
-complained 'no revision 1797345000'
+assert_stderr 'no revision 1797345000'
 stop_server TERM
 
 expect 0 import --dir imported backup
@@ -85,7 +85,7 @@ serve --dir imported
 is_guarded "import --dir"
 address=${server_url#http://}
 stop_server TERM
-if can_share; then
+if has_cluster_support; then
 	serve --dir imported --peers "$address" --peer-address "$address"
 	wait_for curl -qsSf "$server_url/readyz" || fail "the cluster is not ready"
 	put b five
@@ -113,7 +113,7 @@ mv body backup_of_state
 stop_server TERM
 expect 0 import --dir of_backup backup_of_state
 expect 0 list --dir of_backup
-printed 'a\nb\n'
+assert_stdout 'a\nb\n'
 
 stage="lines that restore nothing"
 serve --dir ordinary
@@ -148,7 +148,7 @@ curl -qsSf -o /dev/null -X POST -T backup "$server_url/changes"
 ask 410 "$server_url/changes?undo=1h"
 restored=$(last)
 expect 0 undo --server "$server_url" --at "$good"
-printed 'sets 1\nremoves 1\nconflicts 0\n'
+assert_stdout 'sets 1\nremoves 1\nconflicts 0\n'
 check "scripts get no advice" test ! -s err
 undone=$(last)
 script -qc "'$aryavarth' undo --server $server_url --at $restored" /dev/null </dev/null >terminal

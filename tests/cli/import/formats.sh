@@ -12,7 +12,7 @@ wanted='{"cmd":"Set","key":"A","type":"text/plain; charset=utf-8","value":"é"}\
 # refused PATTERN ARGUMENT...: the import fails with this message, and creates no store.
 refused() {
 	expect 3 import --dir refused "${@:2}"
-	complained "$1"
+	assert_stderr "$1"
 	check "${*:2} creates no store" [ ! -e refused ]
 }
 
@@ -28,13 +28,13 @@ for name in variables table object etcd consul cloudflare; do
 	iconv -f UTF-8 -t UTF-16LE notepad | gzip >packed
 	for form in notepad packed; do
 		expect 0 import --dry-run $form
-		printed "$wanted"
+		assert_stdout "$wanted"
 	done
 done
 mkdir site
 printf é >site/A
 expect 0 import --dry-run site/
-printed "$wanted"
+assert_stdout "$wanted"
 check "a dry run creates no store" [ ! -e data ]
 
 # Change lines stay change lines, whatever their name, and wherever `cmd` stands.
@@ -70,13 +70,13 @@ refused "aryavarth restore" site
 expect 2 import --format yaml notes
 expect 2 import --format etcd --key id etcd
 expect 3 import <(cat variables)
-complained 'type --format with env, csv'
+assert_stderr 'type --format with env, csv'
 
 # At most 100 names of a kind, unless the run is dry.
 seq -f '{"key":"%g/","flags":0,"value":""}' 101 | jq -s . >folders.json
 expect 0 import folders.json
 equals "names" "$(count '(folder entries): ' err)" 100
-complained 'in all: 101 (folder entries); --dry-run names each'
+assert_stderr 'in all: 101 (folder entries); --dry-run names each'
 expect 0 import --dry-run folders.json
 equals "names in a dry run" "$(count '(folder entries): ' err)" 101
 
@@ -88,5 +88,5 @@ equals "names in a dry run" "$(count '(folder entries): ' err)" 101
 		dd of=edited.csv bs=1 seek=$(($(wc -c <edited.csv) - 15)) conv=notrunc status=none
 	cat >/dev/null
 }
-complained 'edited.csv has changed during the import'
+assert_stderr 'edited.csv has changed during the import'
 finish

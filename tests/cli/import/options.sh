@@ -22,7 +22,7 @@ printf '{"cmd":"Set","key":"%s","value":"v","ttl":900,"base64":true}\n' x y >unk
 # holds_value KEY VALUE: in the store $store.
 holds_value() {
 	expect 0 get "$store" "$1"
-	printed "$2"
+	assert_stdout "$2"
 }
 
 # try_store OPTION PREFIX
@@ -66,11 +66,11 @@ check "a large value after a replaced one is whole" cmp out large
 try_store --dir=local p/
 try_store --server="$url_a" p/
 expect 3 import "$store" .env long.csv
-complained 'long.csv, line 5, key 00*: .*--max-key-bytes'
+assert_stderr 'long.csv, line 5, key 00*: .*--max-key-bytes'
 move far/ "$url_a" "$url_b"
 try_store --server="$url_a" far/
 expect 1 import "$store" .env long.csv
-complained 'long.csv, line 5, key 00*: .*--max-key-bytes'
+assert_stderr 'long.csv, line 5, key 00*: .*--max-key-bytes'
 stop TERM a
 stop TERM b
 
@@ -78,12 +78,12 @@ stop TERM b
 store=--dir=fresh
 "$aryavarth" export --dir b --changes | grep -v '"cmd":"Reset"' >feed
 expect 0 import "$store" --if-absent feed
-complained 'internal keys of a store): aryavarth:places'
+assert_stderr 'internal keys of a store): aryavarth:places'
 expect 0 stat "$store" far/B
 has out '^seq [12]$'
 grep '"key":"far/B"' feed | jq -c '.ttl = 60' >edited
 expect 0 import "$store" edited
-complained 'unknown fields): ttl'
+assert_stderr 'unknown fields): ttl'
 grep '"key":"far/[AB]"' feed | tac >reversed
 expect 3 import --dir refused --prefix q/ reversed
 
@@ -92,7 +92,7 @@ for line in '{"cmd":"Rm","key":"p/k"}' '{"cmd":"Expire","key":"p/k"}' \
 	'{"cmd":"Set","key":"other","value":""}' '{"cmd":"Set","key":"p/","value":""}'; do
 	expect 3 import --dir refused --strip-prefix p/ \
 		<(printf '%s\n' '{"cmd":"Set","key":"p/1","value":""}' "$line" '{"cmd":"Mark"}')
-	complained 'line 2.*--strip-prefix.*nothing was applied'
+	assert_stderr 'line 2.*--strip-prefix.*nothing was applied'
 done
 check "a refused import creates no store" [ ! -e refused ]
 finish

@@ -21,12 +21,12 @@ reports() {
 }
 
 start_all
-know_roles
+find_roles
 for url in "$url_1" "$url_2" "$url_3"; do
 	check "$url finds all healthy" wait_for is_healthy "$url"
 done
 expect 2 cluster --check lead "$host:7071" --server "$url_1"
-complained 'takes no change'
+assert_stderr 'takes no change'
 failing=$host:707$other
 
 # Its connections stay open, and nothing is written that it could lack.
@@ -48,7 +48,7 @@ for url in "$lead_url" "$follow_url" "$(url_of "$other")"; do
 		wait_for reports "$url" "$failing has lost its data.*replace $failing $failing"
 done
 expect 0 cluster --server "$lead_url"
-complained "$failing has lost its data"
+assert_stderr "$failing has lost its data"
 check "the table has no revision for it" has out "^$failing  *follower  *-  *- "
 expect 1 cluster --check --json --server "$lead_url"
 check "the JSON says it" has out '"data_lost":true'

@@ -11,7 +11,7 @@
 # shellcheck disable=SC2154 # set by shell.sh and cluster.sh
 
 # Only the wall clock is set. A file says how, and is read at each look at the clock.
-make_preloading wrong_clock
+make_preload_wrapper wrong_clock
 
 # set_clock N SECONDS: the clock of machine N is ahead by so much.
 set_clock() {
@@ -64,7 +64,7 @@ await_agreement() {
 	done
 }
 await_agreement
-know_roles
+find_roles
 check "a lock" ask_retrying 201 -X PUT -d me "$lead_url/keys/lock?ttl=3600"
 
 # The clock of the leader is set five hours ahead.
@@ -81,7 +81,7 @@ has_new_report() {
 }
 set_wrong
 check "another one leads" wait_for has_another_leader
-know_roles
+find_roles
 check "not the wrong one" [ "$leader" -ne "$wrong" ]
 for number in "$leader" $((6 - wrong - leader)); do
 	check "node $number reports it" wait_for sees "$number" "$wrong" 'ahead_ms=1[78]'
@@ -94,19 +94,19 @@ check "have the difference" \
 expect 0 cluster --server "$lead_url"
 check "the table has a column for it" grep -q "^$host:707$wrong .* +1[78][0-9.]*$" "$work/out"
 expect 1 cluster --check --server "$lead_url"
-complained "$host:707$wrong has a clock that differs"
+assert_stderr "$host:707$wrong has a clock that differs"
 expect 3 cluster lead "$host:707$wrong" --server "$lead_url" --timeout-ms 20000
-complained 'differs by more than a minute'
+assert_stderr 'differs by more than a minute'
 check "the lock lives" ask_retrying 200 "$lead_url/keys/lock"
 
 # It is right again, and then that of the next leader is wrong.
 set_clock "$wrong" 0
 await_agreement
-know_roles
+find_roles
 wrong=$leader
 set_wrong
 check "another one leads again" wait_for has_another_leader
-know_roles
+find_roles
 check "the lock still lives" ask_retrying 200 "$lead_url/keys/lock"
 
 # The one that leads now is lost. The wrong one and a right one are left.
@@ -114,7 +114,7 @@ stop KILL "$leader"
 lost=$leader
 right=$((6 - wrong - lost))
 : >"$work/log$lost"
-check "the right one leads" wait_for knows_leader "$right"
+check "the right one leads" wait_for claims_leadership "$right"
 check "and has the lock" ask_retrying 200 "$(url_of "$right")/keys/lock"
 
 # Each has another time, so any may lead. A lock ends in time, although the next leader's clock is
@@ -131,7 +131,7 @@ expect 0 cluster lead "$host:707$lost" --server "$(url_of "$right")" --timeout-m
 check "a short lock" ask_retrying 201 -X PUT -d you "$(url_of "$lost")/keys/short?ttl=2"
 stop KILL "$lost"
 : >"$work/log$lost"
-know_roles
+find_roles
 check "a write" ask_retrying 201 -X PUT -d 1 "$lead_url/keys/new"
 check "the lock has ended" wait_for ask_retrying 404 "$lead_url/keys/short"
 

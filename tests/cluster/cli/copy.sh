@@ -44,10 +44,10 @@ ulimit -S -f 20000
 start_node 3
 # shellcheck disable=SC3045
 ulimit -S -f unlimited
-await_end 3 3
+await_node_exit 3 3
 for command in list verify; do
 	expect 3 $command --dir "$work/store3"
-	complained 'only a part of a store'
+	assert_stderr 'only a part of a store'
 done
 
 # It is killed at the beginning of the next attempt, most often before it has all.
@@ -111,7 +111,7 @@ start_node 3
 # shellcheck disable=SC3045
 ulimit -S -f unlimited
 check "the third one has no room" wait_for grep -q event=waiting "$work/log3"
-know_roles
+find_roles
 stop KILL "$leader"
 stop KILL 3
 start_node 3
@@ -127,7 +127,7 @@ done
 # All others are lost before the next copy begins, because another process has the store then. What
 # would be replaced is still there.
 start_all
-know_roles
+find_roles
 check "the large value goes" ask_retrying 204 -X DELETE "$lead_url/keys/large"
 check "a compaction" ask_retrying 200 -X POST "$follow_url/compact?full"
 check "a value that all have" ask_retrying 204 -X PUT -d 10 "$lead_url/keys/d"
@@ -165,7 +165,7 @@ start_node "$leader"
 start_node "$other"
 check "it says why" wait_for grep -q "given to a new cluster" "$work/log$follower"
 grep -q "given to a new cluster" "$work/log$follower" || signal KILL "$follower"
-await_end "$follower" 3
+await_node_exit "$follower" 3
 expect 0 get --dir "$work/store$follower" d
 check "it has its last value" [ "$(cat "$work/out")" = 10 ]
 finish

@@ -14,7 +14,7 @@
 
 cd "$work" || exit 1
 export STUCK_WRITE_FILE=$work/stuck
-make_preloading stuck_write
+make_preload_wrapper stuck_write
 
 # start_stuck N: starts node N, whose copy halts after 1 MiB until the file `stuck` is removed.
 start_stuck() {

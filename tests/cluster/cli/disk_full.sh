@@ -17,7 +17,7 @@
 mount_stores 40m
 # Another machine cannot begin to lead with a full disk, so none must try to.
 start_all --disk-reserve-bytes 4MiB --peer-election-ms 3000
-know_roles
+find_roles
 check "a write" ask_retrying 201 -X PUT --data-binary 1 "$lead_url/keys/one"
 
 # Something else fills the disks of the others.
@@ -32,8 +32,8 @@ not_ready() {
 check "none is ready, although nobody has written yet" \
 	wait_for not_ready "$lead_url" "no quorum acknowledges writes; full disks: .*707$follower"
 expect 0 cluster --server "$lead_url"
-complained "the disk of .*707$follower is full"
-complained 'nothing can be written'
+assert_stderr "the disk of .*707$follower is full"
+assert_stderr 'nothing can be written'
 expect 1 cluster --check --server "$lead_url"
 check "a write gets an answer" ask_retrying 500 -m 30 -X PUT --data-binary 2 "$lead_url/keys/two"
 check "it says that the outcome is unknown" grep -q outcome-unknown "$work/body"
@@ -71,7 +71,7 @@ check "a write under the new leader" ask_retrying 201 -X PUT --data-binary 5 "$f
 rm "$work/store$leader/filler"
 check "the former leader catches up" wait_for has_value "$leader" five 5
 await_health
-know_roles
+find_roles
 
 # One key is written again and again. Compactions must make room for it, on all machines.
 head -c 1000000 /dev/zero | tr '\\0' x >"$work/value"

@@ -41,7 +41,7 @@ check "a write is refused" ask_retrying 507 -X PUT -d 2 "$url_1/keys/small"
 check "a backup works" wait_for "$aryavarth" backup --server "$url_2" "$work/backup"
 
 # The full leader compacts at once. A follower that lacks the delete then copies the store.
-know_roles
+find_roles
 check "a follower forwards a delete" ask_retrying 204 -X DELETE "$follow_url/keys/large"
 has_room() {
 	for url in "$url_1" "$url_2" "$url_3"; do

@@ -33,7 +33,7 @@ end_injection() {
 # ends N: machine N says why, and ends by itself with the status of a store that fails.
 ends() {
 	wait_for grep -q 'event=cluster_failed.*Input/output error' "$work/log$1" || return 1
-	await_end "$1" 3
+	await_node_exit "$1" 3
 }
 
 # put N KEY VALUE: machine N stores it. While another machine begins to lead, that can fail.
@@ -42,7 +42,7 @@ put() {
 }
 
 start_all
-know_roles
+find_roles
 check "a write" ask_retrying 201 -X PUT --data-binary 1 "$lead_url/keys/one"
 
 # The disk of a machine that follows.
@@ -60,7 +60,7 @@ elections() {
 
 # The disk of the machine that leads.
 fail_leader() {
-	know_roles
+	find_roles
 	before=$(elections)
 	failing=$leader
 	inject "$failing" -e trace=fdatasync -e inject=fdatasync:error=EIO
@@ -88,7 +88,7 @@ waits_again() {
 }
 # lack_space ROLE: $failing is the machine with that role, which waits for space now.
 lack_space() {
-	know_roles
+	find_roles
 	eval "failing=\$$1"
 	waits=$(count 'event=waiting.*No space left' "$work/log$failing")
 	inject "$failing" -e trace=fdatasync,fsync -e inject=fdatasync,fsync:error=ENOSPC
@@ -106,7 +106,7 @@ stop TERM "$failing"
 start_node "$failing"
 
 # A signal comes while it stops to begin anew. Its exit status says that it could not close.
-know_roles
+find_roles
 failing=$follower
 stop TERM "$failing"
 start_node "$failing" --shutdown-delay-ms 3000
@@ -121,7 +121,7 @@ stop TERM "$failing" 3
 start_node "$failing"
 
 # It begins anew while somebody replaces its file of tokens.
-know_roles
+find_roles
 failing=$follower
 stop TERM "$failing"
 echo 'anyone admin -' >"$work/tokens"
@@ -140,7 +140,7 @@ check "it goes on with that" wait_for has_value "$failing" two 7
 check "its probe port says so" wait_for ask 200 "http://$host:7270/readyz"
 
 # There is no space for a vote, and without it no machine can lead.
-know_roles
+find_roles
 inject "$follower" -P TERM.tmp -e trace=openat -e inject=openat:error=ENOSPC
 stop KILL "$leader"
 check "the machine says why it cannot vote" \

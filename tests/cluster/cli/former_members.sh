@@ -72,7 +72,7 @@ check "the leader drops the upload" wait_for compaction_drops_upload
 
 # Only a run with all cases overfills the table of peers. tests/ageing does so in each run.
 for port in $(seq 7102 7131); do
-	if is_due; then visit "$host:$port"; fi
+	if is_sampled; then visit "$host:$port"; fi
 done
 # An address that was forgotten comes back.
 visit "$host:7101" --json

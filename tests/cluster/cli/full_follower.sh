@@ -17,7 +17,7 @@
 mount_stores 16m
 # The full node fails at an election, so none may happen by chance.
 start_all --peer-election-ms 3000
-know_roles
+find_roles
 
 # Prints how many writes the follower has forwarded.
 forwarded() {

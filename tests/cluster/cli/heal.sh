@@ -27,7 +27,7 @@ fill 1 2000
 # One machine is damaged, and the others go on.
 check "it has what it will lose" wait_for has_all 3 2000
 stop TERM 3
-flip 3 '"key":"key700"'
+corrupt_record 3 '"key":"key700"'
 expect 3 verify --dir "$work/store3"
 fill 2001 2100
 start_node 3
@@ -40,7 +40,7 @@ copies=$(count event=store_copied "$work/log2")
 has_copied() {
 	[ "$(count event=store_copied "$work/log2")" -gt "$copies" ]
 }
-flip 2 '"key":"key1500"'
+corrupt_record 2 '"key":"key1500"'
 curl -s "$url_2/keys/key1500?consistency=stale" >"$work/body"
 check "it says so" grep -q record-corrupt "$work/body"
 check "it copies the store" wait_for has_copied
@@ -52,8 +52,8 @@ stop KILL 3
 fill 2101 2200
 stop KILL 1
 stop KILL 2
-flip 1 '"key":"key300"'
-flip 2 '"key":"key1900"'
+corrupt_record 1 '"key":"key300"'
+corrupt_record 2 '"key":"key1900"'
 start_all
 check "the first one heals" wait_for has_all 1 2200
 check "the second one, too" wait_for has_all 2 2200
@@ -64,8 +64,8 @@ check "that was necessary" grep -q 'event=records_kept' "$work/log1" "$work/log2
 # other one's logs what only it has.
 stop KILL 3
 stop KILL 1
-flip 2 '"key":"key1600"'
-flip 1 '"key":"key400"'
+corrupt_record 2 '"key":"key1600"'
+corrupt_record 1 '"key":"key400"'
 start_node 1
 check "the second one finds its own damage" \
 	wait_for grep -q 'event=copy_broke_off.*damaged' "$work/log2"
@@ -81,7 +81,7 @@ done
 
 # The end is damaged.
 stop TERM 2
-flip 2 '"cmd":"\(Set\|Term\)"'
+corrupt_record 2 '"cmd":"\(Set\|Term\)"'
 start_node 2
 check "it gives up its old name" wait_for grep -q event=end_damaged "$work/log2"
 check "and comes back" wait_for has_all 2 2200
@@ -92,8 +92,8 @@ check "as a full member" wait_for has_all 2 2300
 stop TERM 1
 stop TERM 2
 stop TERM 3
-flip 1 '"key":"key1234"'
-flip 1 '"committed":[2-9],'
+corrupt_record 1 '"key":"key1234"'
+corrupt_record 1 '"committed":[2-9],'
 expect 1 salvage "$work/store1" "$work/new"
 check "one write is lost" grep -q 'seq [0-9]* is lost$' "$work/out"
 check "and nothing else" [ "$(count ' lost$' "$work/out")" -eq 1 ]

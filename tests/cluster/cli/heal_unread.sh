@@ -24,7 +24,7 @@ check "there is a SNAPSHOT" wait_for [ -e "$work/store3/logs/SNAPSHOT" ]
 
 # Nobody reads the damaged line: the background verification finds it.
 stop KILL 3
-flip 3 'key100 p'
+corrupt_record 3 'key100 p'
 start_node 3 --checkpoint-bytes-min 1 --rotate-bytes 4MiB
 check "the start did not read it" wait_for grep -q event=snapshot_used "$work/log3"
 check "it copies the store" wait_for grep -q event=store_copied "$work/log3"

@@ -42,9 +42,9 @@ check "it waits" wait_for grep -q "address=$host:7073" "$work/log2"
 expect 0 set --dir "$work/store2" own 1
 start_node 3
 check "it says that it would lose data" wait_for grep -q 'has received data since' "$work/log2"
-await_end 2 3
+await_node_exit 2 3
 expect 0 get --dir "$work/store2" own
-printed 1
+assert_stdout 1
 rm -r "$work/store2/logs"
 start_node 2
 check "then it joins" wait_for curl -s -f -X PUT -d 1 "$url_2/keys/a"
@@ -54,7 +54,7 @@ stop TERM 2
 mv "$work/store2/logs" "$work/logs"
 cp "$work/store2/NODE" "$work/node"
 start_node 2
-await_end 2 3
+await_node_exit 2 3
 check "it says that they are missing" grep -q 'put the segments back' "$work/log2"
 check "and does not begin anew" cmp "$work/node" "$work/store2/NODE"
 rm -r "$work/store2/logs"

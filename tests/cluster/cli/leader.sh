@@ -31,9 +31,9 @@ wait "$writer"
 check "no write has failed" [ "$(count -v '^20[14]$' "$work/statuses")" -eq 0 ]
 
 expect 3 cluster lead "$host:7079" --server "$lead_url" --timeout-ms 20000
-complained "$host:7079 is not a member"
+assert_stderr "$host:7079 is not a member"
 expect 2 cluster lead --server "$lead_url"
-complained 'needs one address'
+assert_stderr 'needs one address'
 check "one change at a time" ask_retrying 400 -X POST "$lead_url/cluster?lead=a:1&remove=a:1"
 stop KILL "$other"
 is_missed() {
@@ -41,6 +41,6 @@ is_missed() {
 }
 check "the leader has lost the connection" wait_for is_missed
 expect 3 cluster lead "$host:707$other" --server "$lead_url" --timeout-ms 20000
-complained "$host:707$other is not connected"
+assert_stderr "$host:707$other is not connected"
 check "writes go on" ask_retrying 204 -X PUT -d 2 "$lead_url/keys/hot"
 finish

@@ -36,9 +36,9 @@ check "it takes writes" ask_retrying 204 -X PUT -d 2 "$url_2/keys/a"
 check "which the other has" [ "$(curl -s "$url_1/keys/a")" = 2 ]
 check "with the same tag" [ "$(tag_of "$url_1/keys/a")" = "$(tag_of "$url_2/keys/a")" ]
 wait_for expect 0 run --server "$url_2" '' -- printenv a
-printed '2\n'
+assert_stdout '2\n'
 expect 3 cluster lead "$host:7072" --server "$url_1" --timeout-ms 20000
-complained 'is a read replica, which cannot be the leader'
+assert_stderr 'is a read replica, which cannot be the leader'
 
 # Alone, it answers what it has, and nothing else.
 check "a value with a TTL" ask_retrying 201 -X PUT -d 1 "$url_2/keys/session?ttl=2"
@@ -109,6 +109,6 @@ check "it can be removed" wait_for change_members remove "$host:7073" --server "
 check "the store goes on" ask_retrying 204 -X PUT -d 5 "$url_1/keys/a"
 
 expect 2 cluster remove "$host:7073" --copy --server "$url_1"
-complained 'belongs to'
+assert_stderr 'belongs to'
 check "a copy is added only" ask_retrying 400 -X POST "$url_1/cluster?remove=a:1&copy"
 finish

@@ -79,7 +79,7 @@ for takeover in $(seq "$takeovers"); do
 		signal_lock CONT "$holder_pid"
 		signal CONT "$victim"
 	else
-		await_end "$victim" 137
+		await_node_exit "$victim" 137
 		start_node "$victim"
 	fi
 	check "the nodes are ready again" wait_for are_ready 1 2 3

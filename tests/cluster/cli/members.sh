@@ -45,7 +45,7 @@ check "each key is another one" [ "$(cat "$work/out")" != "$(cat "$work/key")" ]
 start_node 1 --peer-key "$work/key"
 start_node 2 --peer-key "$work/key"
 expect 1 health --server "$url_1"
-complained "missing:.* $host:7073"
+assert_stderr "missing:.* $host:7073"
 check "alive without a cluster" answers 200 "$url_1/livez"
 check "and not ready" answers 503 "$url_1/readyz"
 check "not even for reads" answers 503 "$url_1/readyz?reads"
@@ -53,7 +53,7 @@ check "no keys yet" answers 503 "$url_1/keys/a"
 check "nobody leads yet" answers 200 "$url_1/cluster"
 check "which it says" has body '"leader":null' "\"self\":\"$host:7071\""
 expect 0 cluster --server "$url_1"
-complained 'no leader'
+assert_stderr 'no leader'
 check "who is missing" has out "^$host:7073 .* no\$"
 
 one_leads() {
@@ -160,7 +160,7 @@ check "nothing was stored" wait_for answers 404 "$url_3/keys/lost"
 # A store on one machine has no cluster.
 serve --dir "$work/alone"
 expect 3 cluster --server "$server_url"
-complained 'is not part of a cluster'
+assert_stderr 'is not part of a cluster'
 check "consistency is no matter" answers 404 "$server_url/keys/a?consistency=stale"
 check "but checked" answers 400 "$server_url/keys/a?consistency=no"
 check "no place" [ "$(count -i '^aryavarth-seq' "$work/head")" -eq 0 ]

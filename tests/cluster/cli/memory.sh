@@ -32,7 +32,7 @@ leader_holds() {
 }
 
 signal TERM "$other"
-await_end "$other" 0
+await_node_exit "$other" 0
 
 command curl -s -o /dev/null -X POST -T - -H 'Content-Length: 4194304' -H Transfer-Encoding: \
 	-H 'Content-Type: application/json' "$(url_of "$leader")/changes" <arriving &

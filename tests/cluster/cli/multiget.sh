@@ -9,7 +9,7 @@
 . "$(dirname "$0")/../../lib/cluster.sh"
 
 start_all
-know_roles
+find_roles
 both="$follow_url/keys?key=b&key=a&include=value"
 for number in 1 2 3; do
 	check "the leader takes a batch" ask_retrying 200 "$lead_url/changes" -d "[
@@ -19,7 +19,7 @@ for number in 1 2 3; do
 	check "the follower has the batch" has body "\"b$number\".*\"a$number\""
 done
 wait_for expect 0 run --server "$follow_url" '' -- printenv a b
-printed 'a3\nb3\n'
+assert_stdout 'a3\nb3\n'
 
 stop KILL "$leader"
 stop KILL "$other"

@@ -38,7 +38,7 @@ check "the late follower was sent the write" wait_for is_logged 2 after-a-hiccup
 kill -CONT "$(pid_of 1)"
 
 # The node takes connections while it opens its store, which outlasts a heartbeat.
-make_slow 1100
+make_slow_wrapper 1100
 stop KILL 2
 ask 201 -X PUT --data-binary 1 "$url_1/keys/missed"
 start_through slow 2

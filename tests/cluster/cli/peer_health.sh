@@ -16,7 +16,7 @@ says() {
 }
 
 start_all --peer-election-ms 1000
-know_roles
+find_roles
 lost=$host:707$other
 stop KILL "$other"
 for number in $leader $follower; do
@@ -36,7 +36,7 @@ start_node 1
 check "it says for which others it waits" \
 	says 1 "waiting_for_majority missing=$host:7072,$host:7073 "
 expect 1 health --server "$url_1"
-complained "no leader; missing: $host:7072 $host:7073"
+assert_stderr "no leader; missing: $host:7072 $host:7073"
 start_node 2
 check "two are enough" wait_for are_ready 1
 start_node 3
@@ -46,10 +46,10 @@ check "three again" wait_for are_ready 3
 check "one goes" wait_for change_members remove "$host:7073" --server "$url_1"
 check "it says so" says 3 removed
 expect 0 cluster --server "$url_3"
-complained "$host:7073 was removed from the cluster"
+assert_stderr "$host:7073 was removed from the cluster"
 check "also in the table" has out "^$host:7073 *removed "
 expect 1 health --server "$url_3"
-complained 'this node was removed'
+assert_stderr 'this node was removed'
 curl -s -o "$work/body" -X PUT -d 1 "$url_3/keys/a"
 check "no write" has body '"status":503'
 check "for this reason" has body 'this node was removed'

@@ -38,26 +38,26 @@ has_all() {
 
 expect 2 serve --dir "$work/x" --peers "$peers" --peer-address "$host:7071" \
 	--peer-key-also /dev/null
-complained 'peer-key-also /dev/null: the file must have'
+assert_stderr 'peer-key-also /dev/null: the file must have'
 
 for flag in --peer-address --peer-key --peer-key-also; do
 	expect 2 serve --dir "$work/x" --tls-cert missing $flag "$old"
-	complained "event=option_ignored name=$flag hint=.without --peers"
+	assert_stderr "event=option_ignored name=$flag hint=.without --peers"
 	expect 2 serve --dir "$work/x" --tls-cert missing --peers "$peers" $flag "$old" $flag "$new"
-	complained "event=option_ignored name=$flag hint=.*only the last one"
-	[ $flag != --peer-key ] || complained 'peer-key-also adds'
+	assert_stderr "event=option_ignored name=$flag hint=.*only the last one"
+	[ $flag != --peer-key ] || assert_stderr 'peer-key-also adds'
 done
 
 for flag in --peer-key --peer-key-also; do
 	set -- serve --dir "$work/x" --peers "$peers" --peer-address "$host:7071" $flag
 	for key in "$(cat "$old")" "//$(cat "$old")/="; do
 		expect 2 "$@" "$key"
-		complained "$flag: .*not its content"
+		assert_stderr "$flag: .*not its content"
 		check "$flag hides the key" [ "$(count -F -f "$old" "$work/err")" -eq 0 ]
 	done
 	for path in mistyped "$work/a-folder-that-is-not-mounted/peer.key"; do
 		expect 2 "$@" "$path"
-		complained "$flag $path: "
+		assert_stderr "$flag $path: "
 	done
 done
 

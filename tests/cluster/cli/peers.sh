@@ -6,7 +6,7 @@
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 
-can_share || { echo "skipped: built without clusters"; exit 77; }
+has_cluster_support || { echo "skipped: built without clusters"; exit 77; }
 
 a=$host:7071
 b=$host:7072
@@ -26,11 +26,11 @@ says() {
 }
 
 expect 2 serve --dir "$work/x" --listen 127.0.0.1:0 --peers "$a,$b" --peer-address "$c"
-complained "'$c' is not among them"
+assert_stderr "'$c' is not among them"
 expect 2 serve --dir "$work/x" --listen 127.0.0.1:0 --peers "$a,$a" --peer-address "$a"
-complained 'twice'
+assert_stderr 'twice'
 expect 2 serve --dir "$work/x" --listen 127.0.0.1:0 --peers "$a,192.0.2.1:7070" --peer-address "$a"
-complained 'add --peer-key'
+assert_stderr 'add --peer-key'
 
 # Two with data. The first that notices it ends.
 expect 0 set --dir "$work/a" key a

@@ -51,13 +51,13 @@ stop TERM 2
 hold 2
 start_node 2 --wait-lock 60s
 expect 3 cluster remove "$host:7073" --server "$url_1" --timeout-ms 20000
-complained "too few voters"
+assert_stderr "too few voters"
 kill "$holder"
 check "it goes on" wait_for ask_retrying 200 "$url_2/keys/old"
 
 # Machines come.
 expect 3 cluster add "$host:7074" --server "$url_1" --timeout-ms 20000
-complained "$host:7074 does not answer"
+assert_stderr "$host:7074 does not answer"
 peers=$peers,$host:7074
 start_node 4
 check "it comes" wait_for change_members add "$host:7074" --server "$url_2"
@@ -65,14 +65,14 @@ check "it votes when it has caught up" wait_for votes 4
 check "it has the data" wait_for ask_retrying 200 "$url_4/keys/old"
 check "and takes writes" ask_retrying 201 -X PUT -d 1 "$url_4/keys/new"
 expect 3 cluster add "$host:7074" --server "$url_1" --timeout-ms 20000
-complained "is a member already"
+assert_stderr "is a member already"
 cp -r "$work/store4" "$work/store6"
 hold 6
 peers=$peers,$host:7076
 start_node 6 --wait-lock 60s
 peers=${peers%,*}
 expect 3 cluster add "$host:7076" --server "$url_1" --timeout-ms 20000
-complained "$host:7076 has a copy of the directory of $host:7074"
+assert_stderr "$host:7076 has a copy of the directory of $host:7074"
 stop KILL 6
 kill "$holder"
 
@@ -86,9 +86,9 @@ peers=$members,$host:7077
 start_node 7
 peers=$members
 expect 3 cluster add "$host:7077" --server "$url_1" --timeout-ms 20000
-complained "$host:7077 .*\(another cluster\|an empty directory\)"
+assert_stderr "$host:7077 .*\(another cluster\|an empty directory\)"
 expect 3 cluster replace "$host:7073" "$host:7073" --server "$url_1" --timeout-ms 20000
-complained "nothing to replace"
+assert_stderr "nothing to replace"
 stop KILL 7
 
 # One goes when another has its data. It is the leader, so it first transfers the leadership.
@@ -100,7 +100,7 @@ check "the new one votes" wait_for votes 5
 check "the old one is gone" wait_for is_gone 3
 expect 0 cluster lead "$host:7071" --server "$url_1" --timeout-ms 20000
 expect 3 cluster remove "$host:7073" --server "$url_1" --timeout-ms 20000
-complained "$host:7073 is not a member"
+assert_stderr "$host:7073 is not a member"
 expect 0 cluster remove "$host:7074" --server "$url_4" --timeout-ms 20000
 check "three are left" wait_for is_gone 4
 stop KILL 3
@@ -108,7 +108,7 @@ stop KILL 4
 
 # One loses its disk.
 expect 3 cluster replace "$host:7075" "$host:7075" --server "$url_1" --timeout-ms 20000
-complained "is running and has its data"
+assert_stderr "is running and has its data"
 stop KILL 5
 is_silent() {
 	"$aryavarth" cluster replace "$host:7075" "$host:7075" --server "$url_1" \

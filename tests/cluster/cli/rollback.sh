@@ -38,7 +38,7 @@ stop_nodes() {
 replica_stops() {
 	start_node 2
 	wait_for grep -q 'cluster_failed.*rolled back' log2 || { fail "node 2 goes on"; finish; }
-	await_end 2 3
+	await_node_exit 2 3
 	check "it says what to do" grep -q 'replace the node' log2
 	check "it has the lost write" grep -rq '"key":"gone1"' store2/logs
 	! grep -rq '"key":"other' store2/logs || fail "node 2 has writes of both timelines"
@@ -63,7 +63,7 @@ cp -R snapshot/* .
 start_all
 put new 12
 saves 1 2
-complained 'rolled back'
+assert_stderr 'rolled back'
 saves 2 2
 
 stop_nodes
@@ -74,7 +74,7 @@ peers=$host:7071
 start_node 1
 put recovered 20
 expect 3 backup --server "$url_1" backups
-complained 'and not store'
+assert_stderr 'and not store'
 
 # ---- A read replica that is not rolled back ----
 peers=$peers,$host:7072
@@ -116,7 +116,7 @@ replica_stops
 
 # After a second start, the terms differ.
 diverge
-check "node 1 leads" wait_for knows_leader 1
+check "node 1 leads" wait_for claims_leadership 1
 stop TERM 1
 start_node 1
 put other 5

@@ -90,7 +90,7 @@ write_and_read() {
 	[ "$(count -x hello "$work/out")" -eq 3 ]
 }
 
-if can_share; then
+if has_cluster_support; then
 	start_script
 	check "the machines are ready" wait_for command curl -qsf --fail-early \
 		"http://127.0.0.1:[$port-$((port + 2))]/readyz"

@@ -122,7 +122,7 @@ check "the lines succeed once there is a leader" \
 # Without this, a failure would leave the next lines waiting for nodes that still run.
 ! has_failed || finish
 for node in 1 2 3; do
-	await_end $node 137
+	await_node_exit $node 137
 done
 assert_single_is_complete
 
@@ -164,7 +164,7 @@ run_block 0 restore_shard
 for address in "$single" "$server_url"; do
 	for key in late last sharded moved/key; do
 		expect 0 get --server "$address" $key
-		printed acknowledged
+		assert_stdout acknowledged
 	done
 done
 expect 0 places --server "$server_url"

@@ -9,12 +9,12 @@
 # shellcheck source=tests/lib/cluster.sh
 . "$(dirname "$0")/../../lib/cluster.sh"
 
-make_slow 100
+make_slow_wrapper 100
 # No other machine is to lead, however busy the processors are.
 patient="--peer-election-ms 5000"
 # shellcheck disable=SC2086 # two words
 start_all $patient
-know_roles
+find_roles
 ask_retrying 201 -X PUT --data-binary first "$lead_url/keys/first"
 stop TERM "$follower"
 # shellcheck disable=SC2086

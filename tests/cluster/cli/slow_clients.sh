@@ -9,9 +9,9 @@
 # shellcheck source=tests/lib/cluster.sh
 . "$(dirname "$0")/../../lib/cluster.sh"
 
-make_slow 400
+make_slow_wrapper 400
 start_all --peer-election-ms 500
-know_roles
+find_roles
 ask_retrying 201 -X PUT --data-binary first "$lead_url/keys/first"
 stop TERM "$follower"
 start_through slow "$follower" --peer-election-ms 500

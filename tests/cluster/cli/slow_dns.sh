@@ -11,7 +11,7 @@
 
 unset {http,https,all}_proxy {HTTP,HTTPS,ALL}_PROXY
 export SLOW_DNS_ADDRESS=$host
-make_preloading slow_dns
+make_preload_wrapper slow_dns
 peers=$host:7071
 start_through slow_dns 1 --host-names one.test
 check "node 1 is ready" wait_for are_ready 1

@@ -15,7 +15,7 @@
 
 mount_stores 60m
 start_all --peer-election-ms 3000
-know_roles
+find_roles
 mount -o remount,size=4m "$work/store$follower" || exit 1
 head -c 900k /dev/zero >"$work/value"
 check "a value that stays" ask_retrying 201 -X PUT --data-binary 1 "$lead_url/keys/one"

@@ -14,7 +14,7 @@
 # The others mostly hear what is committed with the next sign of the leader, which comes late here.
 start_slowly() {
 	start_all --peer-election-ms 2000 --peer-heartbeat-ms 1000
-	know_roles
+	find_roles
 }
 
 # put VALUE: the machine that leads stores it.
@@ -25,7 +25,7 @@ put() {
 # has_last N VALUE: that is what the directory of machine N has, and nothing is left out.
 has_last() {
 	expect 0 get last --dir "$work/store$1"
-	printed "$2"
+	assert_stdout "$2"
 	[ ! -s "$work/err" ] || { fail "machine $1 has more:"; sed 's/^/  | /' "$work/err"; }
 }
 
@@ -34,20 +34,20 @@ put together
 # shellcheck disable=SC2154 # tests/lib/cluster.sh sets them, by their numbers
 kill -s TERM "$pid_1" "$pid_2" "$pid_3"
 for number in 1 2 3; do
-	await_end $number 0
+	await_node_exit $number 0
 done
 for number in 1 2 3; do
 	has_last $number together
 done
 
 for order in 'leader follower other' 'follower other leader' 'follower leader other'; do
-	[ "${order%% *}" = leader ] || is_due || continue
+	[ "${order%% *}" = leader ] || is_sampled || continue
 	start_slowly
 	put "$order"
 	for role in $order; do
 		eval "number=\$$role"
 		signal TERM "$number"
-		await_end "$number" 0
+		await_node_exit "$number" 0
 		has_last "$number" "$order"
 	done
 done
@@ -71,15 +71,15 @@ until leaves_out || [ $attempts -eq 5 ]; do
 	start_node "$follower" --peer-election-ms 2000 --peer-heartbeat-ms 1000
 	check "it is ready" wait_for are_ready "$follower"
 done
-complained 'the last writes in .* are left out'
+assert_stderr 'the last writes in .* are left out'
 check "it ends as ever, and not with $status" [ "$status" -eq 0 ]
-printed before
+assert_stdout before
 expect 0 export --dir "$work/store$follower"
-complained 'are left out'
+assert_stderr 'are left out'
 check "the value is the one before" has out '"key":"last".*"value":"before"'
 
 # The advice for a node whose cluster is gone.
-complained 'aryavarth salvage'
+assert_stderr 'aryavarth salvage'
 expect 0 salvage "$work/store$follower" "$work/copy"
 expect 0 export --dir "$work/copy"
 check "the copy has the last write" has out '"key":"last".*"value":"after"'

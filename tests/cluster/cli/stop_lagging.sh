@@ -10,7 +10,7 @@
 . "$(dirname "$0")/../../lib/cluster.sh"
 # shellcheck disable=SC2154 # set by shell.sh and cluster.sh
 
-make_preloading slow_sync
+make_preload_wrapper slow_sync
 export SLOW_SYNC_FILE="$work/sync_ms"
 
 # Starts a cluster in which the follower's syncs hang until $work/sync_ms is removed. SIGSTOP would
@@ -37,15 +37,15 @@ signal TERM "$leader"
 check "the leader stops" wait_for grep -q event=stopping "$work/log$leader"
 check "the other voter still reads" ask_retrying 200 "$other_url/keys/last"
 signal TERM "$other"
-await_end "$other" 0
+await_node_exit "$other" 0
 signal TERM "$follower"
 rm "$work/sync_ms"
-await_end "$follower" 0
-await_end "$leader" 0
+await_node_exit "$follower" 0
+await_node_exit "$leader" 0
 
 for number in 1 2 3; do
 	expect 0 get last --dir "$work/store$number"
-	printed acknowledged
+	assert_stdout acknowledged
 	check "node $number leaves out no write" [ ! -s "$work/err" ]
 done
 check "the leader does not warn" [ "$(count follower_behind "$work/log$leader")" -eq 0 ]
@@ -56,6 +56,6 @@ export ARYAVARTH_SHUTDOWN_TIMEOUT_MS=300
 start_stalled
 check "a write" ask_retrying 201 -X PUT -d acknowledged "$lead_url/keys/last"
 signal TERM "$leader"
-await_end "$leader" 0
+await_node_exit "$leader" 0
 check "the leader warns" has "log$leader" 'level=warn event=follower_behind timeout_ms=300 '
 finish

@@ -40,7 +40,7 @@ upload() {
 	exec 3>&-
 	wait "$client"
 	check "$1 is stored" [ "$(cat "$work/status")" = 201 ]
-	await_end "$2" 0
+	await_node_exit "$2" 0
 	check "another node has $1" wait_for has_file "$other" "$1" value
 }
 

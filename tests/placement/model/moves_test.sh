@@ -16,6 +16,6 @@ command -v python3 >/dev/null || { echo "skipped: there is no python3"; exit 77;
 mover=$top/tests/placement/model/moves.py
 check "single machines keep their promises" \
 	python3 -B "$mover" "$aryavarth" "$host" machines "$moves" "$seed"
-! can_share || check "and so does a cluster" \
+! has_cluster_support || check "and so does a cluster" \
 	python3 -B "$mover" "$aryavarth" "$host" cluster "$cluster_moves" "$seed"
 finish

@@ -19,7 +19,7 @@ for model in places.py routes.py; do
 	# shellcheck disable=SC2086 # it may be no word at all
 	"$python" "$model" $size -
 	while read -r bug _; do
-		is_due || continue
+		is_sampled || continue
 		status=0
 		# shellcheck disable=SC2086
 		"$python" "$model" $size "$bug" >/dev/null || status=$?

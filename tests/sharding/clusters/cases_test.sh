@@ -12,7 +12,7 @@ need_python yaml jsonschema
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 
-can_share || { echo "skipped: this build has no clusters"; exit 77; }
+has_cluster_support || { echo "skipped: this build has no clusters"; exit 77; }
 # shellcheck disable=SC2086 # a list of words
 check "the cases pass" env ONE_IN="$one_in_few" \
 	"$python" "$top/tests/sharding/clusters/cases.py" "$aryavarth" "$seed" ${cases#all}

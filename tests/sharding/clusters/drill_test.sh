@@ -13,7 +13,7 @@ need_python yaml jsonschema
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 
-can_share || { echo "skipped: this build has no clusters"; exit 77; }
+has_cluster_support || { echo "skipped: this build has no clusters"; exit 77; }
 check "the drill passes" "$python" "$top/tests/sharding/clusters/drill.py" "$aryavarth" \
 	"$rounds" "$seed"
 finish

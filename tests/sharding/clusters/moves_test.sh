@@ -15,7 +15,7 @@ need_python yaml jsonschema
 . "$(dirname "$0")/../../lib/shell.sh"
 moves=${moves:-$((5 / one_in_few + 1))}
 
-can_share || { echo "skipped: this build has no clusters"; exit 77; }
+has_cluster_support || { echo "skipped: this build has no clusters"; exit 77; }
 for naming in $routes; do
 	check "moves keep their promises with the routes: $naming" "$python" \
 		"$top/tests/sharding/clusters/moves.py" "$aryavarth" "$naming" "$moves" "$seed"
