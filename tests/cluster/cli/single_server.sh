@@ -31,7 +31,7 @@ PATH=$work/bin:$PATH
 
 # Saves the page's blocks as scripts, with node 3 as a.example.
 block=0
-for script in convert serve back_up_shards restore_shard salvage; do
+for script in convert serve back_up_shards restore_shard; do
 	block=$((block + 1))
 	recipe operate/CLUSTER.md 'Turn a cluster into a single server' shell $block |
 		sed -e "s/a\.example:8080/$host:7173/" -e "s/s\.example:8080/$single/" \
@@ -39,6 +39,8 @@ for script in convert serve back_up_shards restore_shard salvage; do
 			-e 's/^aryavarth serve/exec &/' >"$script.sh"
 	check "the page has the block $script" [ -s "$script.sh" ]
 done
+recipe operate/RECOVERY.md 'A lost quorum' shell >salvage.sh
+check "RECOVERY.md has the block salvage" [ -s salvage.sh ]
 
 # run_block STATUS SCRIPT [FAULT]: runs a block, with the shell command FAULT before its `restore`.
 run_block() {
