@@ -71,10 +71,12 @@ is_record_of() {
 		cmp - "$root/tests/data/api-0.4.0.json"
 }
 
+# Builds and installs the source archive, with the files that its manual names.
 step_archive() {
 	"$root/script/check-dist"
 }
 
+# Drives the server's pages and the JavaScript module in Chromium.
 step_pages() {
 	build_program && in_memory "$root/script/check-pages" "$root/build/test/aryavarth"
 }

@@ -84,6 +84,18 @@ prefer_system_python() {
 	mkdir -p "$1" && ln -sf /usr/bin/python3 "$1/python3" && PATH=$1:$PATH
 }
 
+# list_steps STEP...: prints each step with the first line of the comment above its function.
+list_steps() {
+	local name
+	for name in "${@#[+-]}"; do
+		awk -v name="$name" '
+			$1 == "step_" name "()" { printf "%-12s  %s\n", name, summary; exit }
+			!/^#/ { summary = "" }
+			/^#/ && summary == "" { summary = substr($0, 3) }
+		' "$0" "$root/script/lib/shared-steps.sh"
+	done
+}
+
 # run_steps LOG-FOLDER STEP...: runs steps one after the other. Those with a plus sign before their
 # names are a second row, which runs in the background from the place of the first of them on. Those
 # with a minus sign are a third row, which runs from the start at the lowest priority. The last line

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: .ci/run and script/soak add up their steps, and fail if any step fails, dies or does not
 # run, in whichever row it is and whatever an earlier run has left. The summary names failed tests.
+# --list describes every step in one line.
 # Tier: plain
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
@@ -43,4 +44,19 @@ HOW=prints ends 1 '0 passed, 1 failed' bad
 check "also that of another suite" [ "$(tail -n 2 out | head -n 1)" = '    seed 1 FAILED: a_test' ]
 HOW=judges PYTHONPATH=$top/tests/lib ends 1 '0 passed, 1 failed' bad
 check "and the finding of a Python test" [ "$(tail -n 2 out | head -n 1)" = '    FAILED: a: why' ]
+
+cat >list <<'END'
+. script/lib/steps.sh
+# The summary.
+# A remark.
+step_described() { echo ran; }
+step_bare() { echo ran; }
+list_steps -bare +described
+END
+equals "the list of steps" "$(bash list | tr -s ' ')" $'bare \ndescribed The summary.'
+for runner in .ci/run script/soak; do
+	bash "$top/$runner" --list >steps
+	check "$runner lists its steps" [ "$(wc -l <steps)" -ge 20 ]
+	grep -vxE '[a-z0-9_ ]{14}[A-Z].{,84}\.' steps && fail "$runner: a step lacks a summary"
+done
 finish
