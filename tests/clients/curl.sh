@@ -2,6 +2,8 @@
 # SPDX-License-Identifier: MIT
 # The tour of tests/clients/run with curl. Options of curl may follow the URL:
 #   curl.sh URL [CURL-OPTION...]
+#
+# It also works with your own server, but DELETES the keys below `my docs/` and `my+docs/`.
 set -u
 url=$1
 # shellcheck source=tests/lib/tour.sh

@@ -3,6 +3,9 @@
 # Promise: every answer that a test saw is one that openapi/aryavarth.yaml describes, and a
 # successful one to a request of 0.4.0 fits that release's schemas. It runs after all others
 # (tests/local.mk), on what they recorded; and what it looks with is tested itself.
+#
+# Each difference is printed as a line of curl. Of a stream that was cut, the complete lines are
+# checked.
 # Tier: plain
 set -euo pipefail
 

@@ -5,6 +5,10 @@
 # prefixes can neither disturb that, nor learn or change each other's keys, nor pass a quota.
 # ARYAVARTH_SEED sets the choices, ARYAVARTH_WORLDS how many rounds there are.
 # ARYAVARTH_ONE_IN lets the users send fewer requests.
+#
+# The steps run on three stores. The users send whatever the API description allows, also in a
+# cluster and during moves. leaks.py searches each response for the secrets of others. A failure
+# prints the seed and the last steps.
 # Tier: tsan
 seed=${ARYAVARTH_SEED:-$$}
 rounds=${ARYAVARTH_WORLDS-}

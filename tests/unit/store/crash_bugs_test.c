@@ -2,7 +2,9 @@
 /* Promise: the crash test can fail. Each bug that a store like this has had, or could have, makes
  * it fail within a bounded number of scripts.
  *
- * ARYAVARTH_SEED repeats a run. */
+ * ARYAVARTH_SEED repeats a run.
+ *
+ * Under a sanitizer or valgrind, the bugs that take longest to find are skipped. */
 /* Tier: tsan */
 #include <stdlib.h>
 #include <time.h>

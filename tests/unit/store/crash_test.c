@@ -4,7 +4,12 @@
  * during a recovery, or the process is killed. A batch counts as one write.
  *
  * The scripts are drawn at random; a failure prints its seed, and ARYAVARTH_SEED repeats it.
- * ARYAVARTH_CRASH_STATES sets how many distinct states are looked at. */
+ * ARYAVARTH_CRASH_STATES sets how many distinct states are looked at.
+ *
+ * The power fails before every call that changes something. The test opens all states that the
+ * disk may then have if there are at most 200, and otherwise 42. An oracle computes the expected
+ * data from the guarantees, not from the engine (tests/lib/crash/oracle.h). raftlog/crash_test.c
+ * does the same to one node of a cluster. */
 /* Tier: tsan_soak */
 #include <stdlib.h>
 #include <time.h>
