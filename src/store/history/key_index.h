@@ -2,11 +2,32 @@
 /* The key index: an on-disk hash index from a key to its lines, so that a history query need not
  * scan all files. Each segment and each archive file is divided into blocks of a fixed size, and
  * each block gets one table. The tables of one file are its key index, which is a file in the
- * folder `history`. FORMAT.md has the format.
+ * folder `history`.
  *
  * Key indexes are caches. What is read from them is verified, and an index that does not match its
  * file is ignored. If a block has no table, the reader scans the block. The compaction thread
  * builds the tables (key_index_builder.h).
+ *
+ * Format: N.keys indexes the segment N.log, and SEQ-ID.keys an archive file. Each complete block
+ * of 16 MiB has a table. If a file has stopped growing, a rest of at least 1 MiB has one too.
+ * Numbers are in the host's byte order. Hashes are XXH3 (64 bits), with a secret of 192 zero
+ * bytes.
+ *
+ *   bytes     content of a table
+ *   8         0x6172792d6b657973
+ *   8         the offset at which the block ends; records that begin before it are in the block
+ *   8         the offset of the block's last change
+ *   8         a hash of the file's first record and of that change; reveals another file's table
+ *   8         the lowest `time` of the changes
+ *   8         1 if no change has a lower `time` than the one before it
+ *   512 * 8   the buckets, one for each value of an entry's highest 9 bits
+ *   8         a hash of all bytes above
+ *   8 each    the entries, ascending: one for each Set, Rm and Expire
+ *
+ * - A bucket's first 4 bytes are the number of entries up to the bucket's end. Its other 4 bytes
+ *   are a CRC-32C of its entries.
+ * - An entry's highest 40 bits are those of the key's hash. The other 24 are the record's offset
+ *   in the block.
  *
  * Threads: one at a time for each key index. Memory: 32 bytes for each block. */
 #ifndef ARY_STORE_HISTORY_KEY_INDEX_H
