@@ -1,5 +1,18 @@
 /* SPDX-License-Identifier: MIT */
-/* The steps before and after the copy. ARCHITECTURE.md, "Sharding", numbers them. */
+/* The steps before and after the copy. ARCHITECTURE.md, "Sharding", numbers them.
+ *
+ * A move from A to B may be interrupted:
+ * - If the command ends between steps 5 and 6, running it again does step 6.
+ * - Before step 5, the move can be cancelled. A gets `here` with `move` N and without `to`. Step
+ *   7, sent to B, abandons the copy.
+ * - Until step 7, A can take the prefix back.
+ *
+ * A disk may also be rolled back during a move:
+ * - Each round after the first sends A the timeline of the copied revision. After a rollback of
+ *   A's disk, the feed then begins with a Reset, and the copy starts over.
+ * - The command reads B's latest timeline before the first round, and after each step 4. If it
+ *   has changed, B's disk may have been rolled back. The move then begins again at step 1.
+ * - If B loses the last step 4 in a rollback, B refuses step 6. */
 #include "api/reply/released.h"
 #include "app/move/move_private.h"
 #include "app/options/console.h"

@@ -7,6 +7,11 @@
  *     ary_repair_add(&repair, "http://b1:8080,http://b2:8080", 0);
  *     bool is_done = ary_repair_run(&repair, config->running_server);
  *
+ * A repair reads all placement maps twice, and replaces each by a compare-and-swap. It also
+ * removes the copies of moves that are over. If a shard cannot use a new route, the repair takes
+ * that route back. Moving prefixes and silent shards are left alone. Each move ends with a
+ * repair.
+ *
  * Threads: one. Limits: those of a topology. */
 #ifndef ARY_APP_SHARDS_REPAIR_H
 #define ARY_APP_SHARDS_REPAIR_H

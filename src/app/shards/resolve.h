@@ -5,6 +5,9 @@
  * The loser takes the steps of a move's source, with the file as the copy. It gives the prefix away
  * only if the durable file has its last change. So the command may die at any moment.
  *
+ * These are steps 1, 5, 7 and 8 in ARCHITECTURE.md. Steps 1 and 5 may name longer prefixes that
+ * stay as they are (store/placement/exemptions.c).
+ *
  * Threads: one. */
 #ifndef ARY_APP_SHARDS_RESOLVE_H
 #define ARY_APP_SHARDS_RESOLVE_H

@@ -9,6 +9,9 @@
  * - Only the portable code refuses input, so all processors agree on what is valid.
  * - No kernel reads outside its input.
  *
+ * Every byte of a value passes CRC-32C. It also passes either base64, or UTF-8 validation and
+ * JSON escaping. Text without escapes is not decoded: the value points into its record.
+ *
  * Threads: any. */
 #ifndef ARY_BASE_SIMD_SIMD_H
 #define ARY_BASE_SIMD_SIMD_H

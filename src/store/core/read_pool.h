@@ -8,6 +8,9 @@
  * A job holds a slot from the start of its run until its owner has taken the result. So the slots
  * also limit the memory of results. Threads start when they are first needed.
  *
+ * Lists and feeds may each take 8 of the 32 slots. Short reads turn readahead off for their
+ * file, and scans turn it on.
+ *
  * Threads: any. */
 #ifndef ARY_STORE_CORE_READ_POOL_H
 #define ARY_STORE_CORE_READ_POOL_H

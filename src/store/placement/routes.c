@@ -3,7 +3,9 @@
  * is accepted. But a repair never changes which keys the shard owns, and never touches a migration.
  *
  * The request says which placements there are. Their numbers come from the old map, so that the
- * shard still refuses the late steps of earlier migrations. */
+ * shard still refuses the late steps of earlier migrations.
+ *
+ * If the repair drops a placement, the enclosing placement inherits its numbers. */
 #include <stdlib.h>
 
 #include "base/alloc.h"

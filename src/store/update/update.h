@@ -14,6 +14,9 @@
  *   nothing submits a Check of the revision that it has read.
  * - Only a round that lost the compare-and-swap is tried again, never one that is UNCERTAIN.
  *
+ * In a cluster, updates run on the leader, and a follower forwards the request itself. If nodes
+ * competed by compare-and-swap, the farthest would starve.
+ *
  * Threads: any may submit. Up to four threads `update`, which start on demand, read and compute. */
 #ifndef ARY_STORE_UPDATE_UPDATE_H
 #define ARY_STORE_UPDATE_UPDATE_H
