@@ -36,10 +36,12 @@ done
 
 # Figures are those of the report, row by row.
 sed -n '/<!-- figures: begin -->/,/<!-- figures: end -->/p' "$top/README.md" | grep '^|' >figures
-while IFS= read -r line; do
-	check "README.md has a figure that the report has not: $line" \
-		grep -qxF -e "$line" "$top/docs/reference/BENCHMARKS.md"
-done <figures
+report=$top/docs/reference/BENCHMARKS.md
+while IFS='|' read -r _ request rate times; do
+	name=$(awk -F'|' -v rate="$rate(" 'index($3, rate) == 1 { print $2; exit }' "$report")
+	times=$(grep -o ' [0-9][0-9.,]* ' <<<"$times" | sed 's/$/.*/' | tr -d '\n')
+	check "the report has README.md's figures for$request" grep -q "^|$name|$times" "$report"
+done < <(tail -n +3 figures)
 check "README.md has figures" [ "$(wc -l <figures)" -ge 5 ]
 
 sed -n 's/.*PKG_CHECK_MODULES(.*\[\([a-z]*\) >= \([0-9.]*\)\].*/| \1 | \2 |/p' \

@@ -69,7 +69,7 @@ headline() {
 		"$(figure "$2" aryavarth cpu)" "$theirs"
 }
 
-# The figures that README.md shows too.
+# The figures that README.md shows.
 print_headlines() {
 	echo '| request, to a random key | requests a second | CPU time per request |' \
 		'CPU time of another server |'
@@ -82,6 +82,31 @@ print_headlines() {
 	headline 'linearizable GET of 100 B on three nodes' 'three nodes, GET 100 B' etcd
 }
 
+print_how_to_measure() {
+	cat <<-'END'
+
+		## Measure your own host
+
+		    script/bench values durable           # some sections
+		    script/bench --cases '16 KB' values   # some rows
+		    script/bench --rounds 9 --seconds 2   # more exactly
+		    script/bench --before main values     # beside another commit or program
+		    script/bench --report                 # rewrite this page
+		    script/bench --report cold            # replace one section of your last report
+
+		The script installs the other servers, and writes `build/bench/results.md`. If it
+		leaves out a section or a server, it says why. Its first comment has all options.
+
+		- With `--before`, all sections take about an hour on two processors. Half of that
+		  goes to `tail`.
+		- Allow 12 GB of memory, and about 30 GB of disk in `build/bench`.
+		- `cold` needs root, FUSE, a loop device and memory cgroups. `links` needs root.
+		- The script measures the first `etcd` in `PATH`. Use 3.5 or later, as in Debian 13.
+		  Debian 12's 3.4 needs more processor time for a read.
+		- `script/soak scale` measures the memory of twelve shards.
+	END
+}
+
 print_page() {
 	paragraph <<-'END'
 		# Benchmarks
@@ -89,10 +114,8 @@ print_page() {
 		This page compares Aryavarth with Redis, etcd and nginx. It also says where
 		Aryavarth [loses](#where-aryavarth-loses). The client and all servers shared
 		[one host](#measured-on). Rates vary between runs and hosts, so compare only within
-		a table. To measure your own host, see [Performance](PERFORMANCE.md).
-	END
-	print_headlines
-	paragraph <<-'END'
+		a table. You can also [measure your own host](#measure-your-own-host).
+
 		## Method
 
 		`script/bench --report` writes this page. The servers take turns on loopback, with
@@ -114,6 +137,7 @@ print_page() {
 	END
 	print_losses
 	print_sections
+	print_how_to_measure
 }
 
 # put_between MARK FILE: standard input takes the place of what FILE has between its two lines

@@ -56,8 +56,9 @@ print_clients() {
 	paragraph <<-END
 		## The clients for JavaScript and Python (\`clients\`)
 
-		Here the processor time is that of the [client's](CLIENTS.md) process, with all its
-		threads. A \`get\` reads 100 B of JSON over plain HTTP, one call at a time. \`bare\`
+		Here the processor time is that of the [client's](../use/CLIENTS.md) process,
+		with all its threads.
+		A \`get\` reads 100 B of JSON over plain HTTP, one call at a time. \`bare\`
 		reads and parses the same value with \`fetch\` without a timeout, or with an httpx
 		client that keeps its connection. With three addresses, the first one answers, and
 		the client also watches for a frozen node.

@@ -71,8 +71,8 @@ print_web() {
 		## Web apps (\`web\`)
 
 		50,000 users have $keys_of_user keys of 100 B each, spread over the log. A page is
-		the server's own [JavaScript module](JAVASCRIPT.md) in Node.js, with an RS256 token,
-		over plain HTTP. Compaction is off, and \`--connections-max\` is 4,000.
+		the server's own [JavaScript module](../use/JAVASCRIPT.md) in Node.js, with an RS256
+		token, over plain HTTP. Compaction is off, and \`--connections-max\` is 4,000.
 		There are at most $web_rounds_max rounds. After
 		each, the keys of every page are compared with the server's list.
 
