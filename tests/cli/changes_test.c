@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: however the changes of a server break off, `watch` misses none, and `export` prints all
- * or nothing; and both say what is wrong. */
+/* Promise: however a server's change feed breaks off, `watch` misses no change, and `export` prints
+ * all or nothing. Both report the cause. */
 /* Tier: tsan */
 #include <stdio.h>
 #include <string.h>
@@ -79,7 +79,7 @@ static void expect_output(struct program *program, const char *out)
 	program_release(program);
 }
 
-TEST(a_lost_connection_costs_no_change)
+TEST(watch_resumes_after_a_lost_connection_without_missing_a_change)
 {
 	struct program program;
 	struct play play;
@@ -100,7 +100,7 @@ TEST(a_lost_connection_costs_no_change)
 	script_end(&play.script);
 }
 
-TEST(a_new_store_and_a_reset_begin_at_0)
+TEST(watch_resumes_from_revision_0_after_an_empty_store_or_a_reset)
 {
 	struct program program;
 	struct play play;
@@ -116,7 +116,7 @@ TEST(a_new_store_and_a_reset_begin_at_0)
 	script_end(&play.script);
 }
 
-TEST(json_has_every_line_as_it_came)
+TEST(watch_json_prints_each_line_unchanged)
 {
 	struct program program;
 	struct play play;
@@ -128,7 +128,7 @@ TEST(json_has_every_line_as_it_came)
 	script_end(&play.script);
 }
 
-TEST(a_command_gets_the_change)
+TEST(watch_exec_passes_each_change_to_the_command)
 {
 	static const char command[] =
 		"echo \"$ARYAVARTH_CHANGE $ARYAVARTH_KEY $ARYAVARTH_KEY_B64 $ARYAVARTH_SEQ"
@@ -161,7 +161,7 @@ TEST(a_command_that_fails_ends_the_watch)
 	script_end(&play.script);
 }
 
-TEST(an_export_has_what_exists)
+TEST(export_omits_keys_that_were_deleted_or_reset)
 {
 	struct program program;
 	struct play play;
@@ -180,7 +180,7 @@ TEST(an_export_has_what_exists)
 }
 
 /* The clock of the server counts: its time at the Mark is 1. */
-TEST(an_export_leaves_out_what_has_expired)
+TEST(export_omits_expired_keys)
 {
 	struct program program;
 	struct play play;
@@ -192,7 +192,7 @@ TEST(an_export_leaves_out_what_has_expired)
 	script_end(&play.script);
 }
 
-TEST(metadata_cannot_end_a_feed)
+TEST(metadata_that_looks_like_a_mark_does_not_complete_an_export)
 {
 	struct program program;
 	struct play play;
@@ -203,7 +203,7 @@ TEST(metadata_cannot_end_a_feed)
 	script_end(&play.script);
 }
 
-TEST(half_an_export_is_an_error)
+TEST(truncated_export_is_an_error)
 {
 	struct program program;
 	struct play play;
@@ -219,7 +219,7 @@ TEST(half_an_export_is_an_error)
 	script_end(&play.script);
 }
 
-TEST(a_server_that_shows_signs_of_life_is_waited_for)
+TEST(export_outlasts_its_timeout_while_bytes_keep_arriving)
 {
 	struct script script = {
 		.reply =
@@ -239,7 +239,7 @@ TEST(a_server_that_shows_signs_of_life_is_waited_for)
 	script_end(&script);
 }
 
-TEST(who_has_no_changes_is_told)
+TEST(foreign_old_or_unreachable_server_fails_watch_and_export)
 {
 	static const char *const commands[] = {"watch", "export"};
 	static const char old[] = "{\"type\":\"/problems/no-such-resource\",\"title\":"

@@ -82,7 +82,7 @@ static struct pair failing(size_t i)
 				       .reply = {.closes = failures[i].status == NULL}}};
 }
 
-TEST(a_write_goes_on_only_if_nothing_was_stored)
+TEST(write_fails_over_only_if_nothing_was_stored)
 {
 	for (size_t i = 0; i < sizeof(failures) / sizeof(failures[0]); i++) {
 		struct pair pair = failing(i);
@@ -96,7 +96,7 @@ TEST(a_write_goes_on_only_if_nothing_was_stored)
 	}
 }
 
-TEST(a_read_goes_on_after_any_failure_of_a_node)
+TEST(read_fails_over_after_any_node_failure)
 {
 	for (size_t i = 0; i < sizeof(failures) / sizeof(failures[0]); i++) {
 		struct pair pair = failing(i);
@@ -120,7 +120,7 @@ TEST(a_write_that_times_out_is_not_repeated)
 	script_end(&pair.second);
 }
 
-TEST(a_refusal_is_final)
+TEST(key_not_found_causes_no_failover)
 {
 	struct pair pair = {
 		.first = {.status = "404 Not Found", .body = PROBLEM("key-not-found", "")}};
@@ -232,7 +232,7 @@ static bool end_freezing(struct freezing *node)
 }
 
 /* Two frozen nodes take longer than the lock retries one failure. */
-TEST(frozen_nodes_get_no_write_and_cost_no_lock)
+TEST(lock_skips_frozen_nodes_and_succeeds)
 {
 	struct script healthy = {.status = "200 OK", .body = "{\"seq\":7,\"deleted\":1}"};
 	struct freezing a, b;
@@ -253,7 +253,7 @@ TEST(frozen_nodes_get_no_write_and_cost_no_lock)
 	script_end(&healthy);
 }
 
-TEST(a_node_that_freezes_during_a_write_ends_it)
+TEST(node_that_freezes_during_a_write_gives_an_unknown_outcome)
 {
 	struct script healthy = {.status = "204 No Content"};
 	struct freezing node;

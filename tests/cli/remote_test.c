@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: whatever a server does, the data commands end, say in one line what is known, never say
- * that a write was done when it may not be, and never send a write twice. */
+/* Promise: whatever a server does, the data commands terminate and report the outcome in one line.
+ * They never report an uncertain write as done, and never send a write twice. */
 /* Tier: tsan */
 #include <fcntl.h>
 #include <stdio.h>
@@ -19,7 +19,7 @@ enum { MIB = 1024 * 1024 };
 
 /* ---- What is sent ---- */
 
-TEST(a_path_before_the_keys_and_credentials_are_sent_and_not_shown)
+TEST(base_path_and_credentials_are_sent_but_credentials_are_not_printed)
 {
 	struct script script = {.status = "404 Not Found", .fields = ""};
 	struct program program;
@@ -38,7 +38,7 @@ TEST(a_path_before_the_keys_and_credentials_are_sent_and_not_shown)
 	script_end(&script);
 }
 
-TEST(bodies_are_no_forms_and_large_ones_wait_to_be_wanted)
+TEST(set_sends_no_content_type_and_expects_100_continue_for_large_bodies)
 {
 	struct script script = {.status = "204 No Content", .fields = TAG};
 	struct program program;
@@ -58,7 +58,7 @@ TEST(bodies_are_no_forms_and_large_ones_wait_to_be_wanted)
 	script_end(&script);
 }
 
-TEST(health_asks_no_proxy_and_the_others_do)
+TEST(health_ignores_http_proxy_but_get_uses_it)
 {
 	struct script script = {.status = "200 OK", .body = "ok"};
 	struct program program;
@@ -75,7 +75,7 @@ TEST(health_asks_no_proxy_and_the_others_do)
 
 /* Standard input is this process's memory, at a mapping that goes on behind the end of its file:
  * the first half can be read, and then there is an error. */
-TEST(input_that_cannot_be_read_is_not_the_servers_fault)
+TEST(unreadable_stdin_is_reported_as_a_local_error)
 {
 	struct script script = {.status = "204 No Content"};
 	const char *const words[] = {"set", "k", "-", script.url, NULL};
@@ -101,7 +101,7 @@ TEST(input_that_cannot_be_read_is_not_the_servers_fault)
 
 /* ---- What comes back ---- */
 
-TEST(a_value_that_breaks_off_is_told)
+TEST(truncated_value_is_reported_with_its_offset)
 {
 	struct script script = {.reply = {.closes = true}};
 	struct program program;
@@ -114,7 +114,7 @@ TEST(a_value_that_breaks_off_is_told)
 	script_end(&script);
 }
 
-TEST(nothing_but_a_200_is_printed)
+TEST(get_prints_a_body_only_for_status_200)
 {
 	static const char *const statuses[] = {
 		"201 Created",
@@ -138,7 +138,7 @@ TEST(nothing_but_a_200_is_printed)
 	script_end(&script);
 }
 
-TEST(a_404_of_others_is_no_missing_key)
+TEST(foreign_404_is_not_reported_as_a_missing_key)
 {
 	struct script script = {.status = "404 Not Found", .body = "nginx"};
 	struct program program;
@@ -152,7 +152,7 @@ TEST(a_404_of_others_is_no_missing_key)
 	script_end(&script);
 }
 
-TEST(another_web_server_is_called_that)
+TEST(foreign_web_server_is_reported_as_such)
 {
 	static const char *const words[][3] = {
 		{"get", "k"}, {"set", "k", "v"}, {"list"}, {"stats"}, {"compact"},
@@ -205,7 +205,7 @@ static void answer_without_tags(void *context, const struct stub_request *reques
 		stub_respond(reply, "200 OK", script->fields, "value");
 }
 
-TEST(a_proxy_may_drop_or_weaken_the_tag)
+TEST(get_and_set_accept_a_weak_or_missing_etag)
 {
 	static const char *const fields[] = {
 		"ETag: W/\"12\"\r\n",
@@ -225,7 +225,7 @@ TEST(a_proxy_may_drop_or_weaken_the_tag)
 	script_end(&script);
 }
 
-TEST(a_condition_is_sent_and_its_refusal_told)
+TEST(if_absent_sends_a_precondition_and_reports_an_existing_key)
 {
 	struct script script = {.status = "201 Created", .fields = TAG};
 	struct program program;
@@ -242,7 +242,7 @@ TEST(a_condition_is_sent_and_its_refusal_told)
 	script_end(&script);
 }
 
-TEST(a_problem_is_one_harmless_line)
+TEST(server_error_is_printed_on_one_line_without_control_characters)
 {
 	struct script script = {
 		.status = "507 Insufficient Storage",
@@ -259,7 +259,7 @@ TEST(a_problem_is_one_harmless_line)
 	script_end(&script);
 }
 
-TEST(an_endless_refusal_is_not_read_to_its_end)
+TEST(huge_error_body_is_not_read_to_its_end)
 {
 	struct script script = {.reply = {.filler_bytes = 1024 * (size_t)MIB}};
 	struct program program;
@@ -296,7 +296,7 @@ TEST(a_large_value_needs_little_memory)
 
 /* ---- When nothing comes back ---- */
 
-TEST(no_answer_leaves_a_write_open_and_a_read_failed)
+TEST(lost_response_fails_a_read_and_gives_a_write_an_unknown_outcome)
 {
 	struct script script = {.reply = {.closes = true}};
 	struct program program;
@@ -317,7 +317,7 @@ TEST(no_answer_leaves_a_write_open_and_a_read_failed)
 	script_end(&script);
 }
 
-TEST(silence_ends_after_the_time_that_was_given)
+TEST(silent_server_causes_a_timeout)
 {
 	struct script script = {.reply = {.hangs = true}};
 	struct program program;
@@ -335,7 +335,7 @@ TEST(silence_ends_after_the_time_that_was_given)
 	script_end(&script);
 }
 
-TEST(what_was_not_sent_was_not_done)
+TEST(failed_connect_is_not_reported_as_an_unknown_outcome)
 {
 	struct script script = {.status = "200 OK"};
 	struct program program;
@@ -350,7 +350,7 @@ TEST(what_was_not_sent_was_not_done)
 	script_expect(&program, 3, "", "; nothing was applied");
 }
 
-TEST(an_answer_that_no_write_has_leaves_it_open)
+TEST(unexpected_response_gives_a_write_an_unknown_outcome)
 {
 	struct script script = {.status = "200 OK", .body = "Welcome to the hotel"};
 	struct program program;

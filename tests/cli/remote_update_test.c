@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a command that an older server lacks says so. `set --ttl none` still works there. A
- * write whose response is lost is not sent again, and another web server's 200 is no success.
+ * write whose response is lost is not sent again, and another web server's 200 is not a success.
  * Errors give the real reason, and a hint that fits the command. */
 /* Tier: tsan */
 #include <string.h>
@@ -40,7 +40,7 @@ TEST(a_write_without_a_response_is_not_sent_again)
 	expect_writes_to_fail(&script, "it is unknown whether this was done");
 }
 
-TEST(an_older_server_lacks_the_writes)
+TEST(writes_that_an_older_server_lacks_are_reported_as_unsupported)
 {
 	struct script script = {
 		.status = "405 Method Not Allowed",
@@ -51,14 +51,14 @@ TEST(an_older_server_lacks_the_writes)
 	expect_writes_to_fail(&script, "the server lacks ");
 }
 
-TEST(a_web_page_is_no_result)
+TEST(html_with_status_200_is_not_a_successful_write)
 {
 	struct script script = {.status = "200 OK", .fields = "", .body = "<html>"};
 
 	expect_writes_to_fail(&script, "Aryavarth");
 }
 
-TEST(an_older_server_lacks_the_newer_reads)
+TEST(reads_that_an_older_server_lacks_are_reported_as_unsupported)
 {
 	struct script script = {
 		.status = "400 Bad Request",
@@ -121,7 +121,7 @@ TEST(a_page_that_is_cut_or_has_other_keys_is_not_printed)
 	script_end(&script);
 }
 
-TEST(a_delete_by_prefix_that_fails_halfway_says_how_far_it_came)
+TEST(failed_prefix_delete_reports_the_deleted_count)
 {
 	struct script script = {
 		.status = "503 Service Unavailable",
@@ -159,7 +159,7 @@ TEST(lock_runs_nothing_if_the_server_cannot_renew)
 	script_end(&script);
 }
 
-TEST(a_refusal_ends_lock_when_the_wait_is_over)
+TEST(lock_with_wait_0_fails_on_the_first_503)
 {
 	struct script script = {
 		.status = "503 Service Unavailable",
@@ -188,7 +188,7 @@ static void refuse_then_hang(void *context, const struct stub_request *request,
 		reply->hangs = true;
 }
 
-TEST(a_request_that_lock_aborts_hides_no_reason)
+TEST(lock_reports_the_last_server_error_after_aborting_a_request)
 {
 	struct script script = {.fields = ""};
 	struct program program;
@@ -214,7 +214,7 @@ static void refuse_ttl_none(void *context, const struct stub_request *request,
 		stub_respond(reply, "201 Created", "ETag: \"7\"\r\n", "");
 }
 
-TEST(an_older_server_gets_no_ttl_instead_of_none)
+TEST(ttl_none_is_retried_without_a_ttl_on_an_older_server)
 {
 	struct script script = {.fields = ""};
 	struct program program;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: compactions and imports on a server end with what came of them, whatever it answers
- * meanwhile. An import of files is sent again if the server was too busy. */
+/* Promise: remote compactions and imports report their real outcome, whatever the server responds
+ * meanwhile. An import of files is retried if the server was overloaded. */
 /* Tier: tsan */
 #include <stdio.h>
 #include <stdlib.h>
@@ -47,7 +47,7 @@ static void compact(struct script *script, const char *body, struct program *pro
 	script_end(script);
 }
 
-TEST(a_full_compaction_is_waited_for)
+TEST(compact_full_waits_for_a_full_compaction)
 {
 	struct script script = {
 		.status = "200 OK",
@@ -72,7 +72,7 @@ TEST(a_full_compaction_is_waited_for)
 	script_expect(&program, 3, "", "the compaction was cancelled");
 }
 
-TEST(a_compaction_is_started_and_asked_after)
+TEST(compact_starts_asynchronously_and_polls_for_the_report)
 {
 	struct script script;
 	struct program program;
@@ -88,7 +88,7 @@ TEST(a_compaction_is_started_and_asked_after)
 	assert_non_null(strstr(script.head, "Content-Length: 0\r\n"));
 }
 
-TEST(a_compaction_that_fails_or_gets_lost_is_told)
+TEST(failed_or_lost_compaction_is_reported)
 {
 	struct script script;
 	struct program program;
@@ -149,7 +149,7 @@ static void answer_when_rested(void *context, const struct stub_request *request
 		stub_respond(reply, "200 OK", "", "{\"sets\":0,\"removes\":2,\"seq\":7}");
 }
 
-TEST(an_import_of_files_comes_again_when_the_server_was_busy)
+TEST(file_import_is_retried_when_the_server_is_overloaded)
 {
 	struct script script = {.stub = NULL};
 	struct program program;
@@ -211,7 +211,7 @@ static void answer_with_rate(void *context, const struct stub_request *request,
 		answer_when_rested(context, request, reply);
 }
 
-TEST(an_import_of_files_comes_again_after_429)
+TEST(file_import_is_retried_after_429)
 {
 	struct script script = {.stub = NULL};
 	struct program program;
@@ -271,7 +271,7 @@ TEST(an_import_of_files_outlasts_a_restart)
 	tmpdir_remove(&tmpdir);
 }
 
-TEST(an_import_does_not_wait_for_what_takes_too_long)
+TEST(import_is_not_retried_after_a_long_retry_after)
 {
 	struct script script = {
 		.status = "503 Service Unavailable",
@@ -294,7 +294,7 @@ TEST(an_import_does_not_wait_for_what_takes_too_long)
 	script_end(&script);
 }
 
-TEST(an_import_tells_the_line_that_failed)
+TEST(import_reports_the_line_that_failed)
 {
 	struct script script = {
 		.status = "507 Insufficient Storage",

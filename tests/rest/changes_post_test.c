@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: changes that are sent as lines are carried out as they arrive, for as long as lines keep
- * coming. Whatever ends them, the lines before that stay, and nothing is held in memory. */
+/* Promise: POST /changes applies lines as they arrive, for as long as they keep coming. However the
+ * upload ends, the earlier lines stay applied, and its memory is freed. */
 /* Tier: tsan */
 #include <errno.h>
 #include <poll.h>
@@ -86,7 +86,7 @@ static void expect_soon(struct rest *rest, const char *target, long status)
 	rest_expect(rest, "GET", target, status);
 }
 
-TEST_WITH(each_line_counts_as_it_arrives, setup_brief, rest_teardown)
+TEST_WITH(each_line_is_applied_as_it_arrives, setup_brief, rest_teardown)
 {
 	struct rest *rest = *state;
 	int fd = begin(rest);
@@ -105,7 +105,7 @@ TEST_WITH(each_line_counts_as_it_arrives, setup_brief, rest_teardown)
 }
 
 /* Also if blanks come first, and by themselves. */
-TEST(an_array_is_no_line)
+TEST(only_a_leading_bracket_makes_the_body_a_transaction)
 {
 	struct rest *rest = *state;
 	int fd = begin(rest);
@@ -128,7 +128,7 @@ TEST(an_array_is_no_line)
 }
 
 /* Lines may be as many as they like. The blanks among them count once an array follows. */
-TEST(an_array_behind_too_many_blanks_is_refused)
+TEST(leading_whitespace_counts_toward_the_transaction_size_limit)
 {
 	enum { BYTES = 70000, BEFORE = 2, BEHIND = 3 };
 	static char blanks[BYTES + 1];
@@ -148,7 +148,7 @@ TEST(an_array_behind_too_many_blanks_is_refused)
 	rest_expect_flight(rest, 0);
 }
 
-TEST(a_connection_that_breaks_off_undoes_nothing)
+TEST(broken_connection_keeps_the_applied_lines)
 {
 	struct rest *rest = *state;
 	int fd = begin(rest);
@@ -161,7 +161,7 @@ TEST(a_connection_that_breaks_off_undoes_nothing)
 }
 
 /* The answer comes although the body has not ended. */
-TEST(a_wrong_line_is_answered_at_once)
+TEST(invalid_line_gets_400_and_earlier_lines_stay)
 {
 	struct rest *rest = *state;
 	int fd = begin(rest);
@@ -174,7 +174,7 @@ TEST(a_wrong_line_is_answered_at_once)
 	rest_expect_flight(rest, 0);
 }
 
-TEST_WITH(silence_ends_it, setup_brief, rest_teardown)
+TEST_WITH(stalled_upload_gets_400_and_earlier_lines_stay, setup_brief, rest_teardown)
 {
 	struct rest *rest = *state;
 	int fd = begin(rest);
@@ -207,7 +207,7 @@ static bool send_on(int fd, const char *bytes, size_t size)
 }
 
 /* The replies are long, and the client reads none of them. */
-TEST_WITH(a_client_that_takes_no_replies_is_cut_off, NULL, NULL)
+TEST_WITH(client_that_reads_no_responses_is_disconnected, NULL, NULL)
 {
 	enum { CHANGES = 10000, CHANGE_BYTES = 39, REQUESTS_MAX = 500, HEAD_BYTES_MAX = 99 };
 	static const char change[] = "{\"cmd\":\"Set\",\"key\":\"%05d\",\"value\":\"\"},";
@@ -236,7 +236,7 @@ TEST_WITH(a_client_that_takes_no_replies_is_cut_off, NULL, NULL)
 	rest_end(rest);
 }
 
-TEST(a_stop_is_told_and_keeps_what_came)
+TEST(shutdown_gives_503_and_keeps_the_applied_lines)
 {
 	struct rest *rest = *state;
 	int fds[2];
@@ -257,7 +257,7 @@ TEST(a_stop_is_told_and_keeps_what_came)
 }
 
 /* Each removes what was there before it, and neither what the other one has written. */
-TEST(two_restores_at_once_leave_both_contents)
+TEST(concurrent_restores_keep_the_keys_of_both)
 {
 	struct rest *rest = *state;
 	int fds[2];

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: GET /changes gives each change once and in order, as lines or as events, from the
- * position that the client names; every complete reply says up to where it goes. */
+/* Promise: GET /changes returns each change once and in order, as lines or as events, after the
+ * revision that the client names. Every complete response ends with a Mark. */
 /* Tier: tsan */
 #include <stdio.h>
 #include <string.h>
@@ -33,7 +33,7 @@ TEST(reply_has_all_changes_and_ends_with_a_mark)
 	rest_end(rest);
 }
 
-TEST(now_is_one_mark_also_while_others_write)
+TEST(after_now_returns_only_a_mark_under_write_load)
 {
 	struct rest *rest = rest_start(NULL);
 	struct load *load = load_start(rest->server->port, 4);
@@ -53,7 +53,7 @@ TEST(now_is_one_mark_also_while_others_write)
 	rest_end(rest);
 }
 
-TEST(client_goes_on_from_where_it_was)
+TEST(feed_resumes_after_the_given_revision)
 {
 	struct rest *rest = *state;
 	struct stream stream;
@@ -80,7 +80,7 @@ TEST(client_goes_on_from_where_it_was)
 }
 
 /* A seq that the store does not know is from another store, or was lost in a power failure. */
-TEST(unknown_position_begins_anew)
+TEST(unknown_revision_causes_a_resync)
 {
 	struct rest *rest = *state;
 	struct stream stream;
@@ -111,7 +111,7 @@ TEST(http_1_0_gets_no_chunks)
 
 /* The connection ends after the reply, so the second request gets none. It must not break the
  * first. */
-TEST(second_request_does_not_break_the_reply)
+TEST(pipelined_request_does_not_break_the_feed)
 {
 	struct rest *rest = *state;
 	struct stream stream;
@@ -128,7 +128,7 @@ TEST(second_request_does_not_break_the_reply)
 	stream_close(&stream);
 }
 
-TEST(client_that_sends_no_more_still_gets_its_reply)
+TEST(half_closed_client_gets_the_whole_feed)
 {
 	struct rest *rest = *state;
 	struct stream stream;

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: however the host's clock is set, forwards or back by hours, while the server runs or
- * not: no value is answered after its expiry, none that had expired comes back, and what is written
- * next has its time and its expiry by the clock as it is then; and nobody's connection ends for
- * that.
+/* Promise: the host's clock may step by hours in either direction, while the server runs or not. No
+ * value is served after its expiry, and no expired value returns. New writes take their time and
+ * expiry from the current clock. No connection is closed by a step.
  *
  * tests/lib/preload/wrong_clock.c sets the server's clock. ARYAVARTH_SEED sets the choices. */
 /* Tier: tsan */
@@ -109,7 +108,7 @@ static void restart(struct rest *rest, bool kill)
 	rest_reconnect(rest);
 }
 
-TEST(a_clock_that_is_set_reaches_the_server)
+TEST(expiry_time_follows_a_clock_step)
 {
 	struct rest *rest = *state;
 	unsigned long long before_ms = server_now_ms();
@@ -123,7 +122,7 @@ TEST(a_clock_that_is_set_reaches_the_server)
 }
 
 /* The HTTP library reads the clock by another call than the store does. */
-TEST(a_clock_that_is_set_reaches_the_http_library)
+TEST(date_header_follows_a_clock_step)
 {
 	struct rest *rest = *state;
 	struct client_reply reply;
@@ -142,7 +141,7 @@ TEST(a_clock_that_is_set_reaches_the_http_library)
 }
 
 /* No line says yet that the value is over when the clock is set back. */
-TEST(what_was_gone_once_stays_gone)
+TEST(expired_key_stays_expired_after_the_clock_is_set_back)
 {
 	struct rest *rest = *state;
 
@@ -195,7 +194,7 @@ static void expect_ttl(struct rest *rest, long clock_s)
 
 /* The clock was ahead once: what is written afterwards has its time and its end by the right one,
  * and what had expired by the wrong one stays expired. */
-TEST(a_clock_that_was_ahead_does_not_stop_time)
+TEST(ttl_is_correct_after_a_fast_clock_is_set_back)
 {
 	struct rest *rest = *state;
 
@@ -212,7 +211,7 @@ TEST(a_clock_that_was_ahead_does_not_stop_time)
 }
 
 /* Deadlines are not by that clock. */
-TEST(connections_outlive_a_clock_that_is_set)
+TEST(connections_survive_clock_steps)
 {
 	struct rest *rest = *state;
 	struct client_reply reply;
@@ -246,8 +245,8 @@ static void add_behind(struct rest *rest, char last[CLIENT_HEADER_BYTES])
 	(void)snprintf(last, CLIENT_HEADER_BYTES, "%s", location);
 }
 
-/* Who reads a queue goes on behind its last key. */
-TEST(new_keys_are_behind_the_old_ones_after_a_restart)
+/* The reader of a queue resumes after its last key. */
+TEST(generated_keys_keep_ascending_across_clock_steps_and_restarts)
 {
 	char last[CLIENT_HEADER_BYTES] = "";
 	struct rest *rest = *state;
@@ -366,7 +365,7 @@ static void step(struct rest *rest, struct model *model)
 	check_all(rest, model);
 }
 
-TEST(any_settings_of_the_clock)
+TEST(expiry_matches_the_model_under_random_clock_steps)
 {
 	struct rest *rest = *state;
 	struct model model = {.noted_ms = 0};

@@ -133,7 +133,7 @@ static long long number(json_t *object, const char *name)
 	return json_integer_value(member);
 }
 
-TEST(half_garbage_under_load)
+TEST(compaction_under_load_loses_no_write_and_uses_bounded_memory)
 {
 	size_t keys = size_mib() * 1024 * 1024 / VALUE_BYTES / 2;
 	char rotate[64];
@@ -182,7 +182,7 @@ TEST(half_garbage_under_load)
 
 /* A hundredth of the store is garbage, all of it in one segment. That segment may be rewritten; the
  * others are left alone. */
-TEST(little_garbage_is_not_worth_the_whole_store)
+TEST(compaction_skips_segments_without_garbage)
 {
 	size_t keys = size_mib() * 1024 * 1024 / VALUE_BYTES / 2;
 	char rotate[64];

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a compaction can be asked for, joined and watched over HTTP; it gives back space, and
- * nothing that is kept changes. */
+/* Promise: a compaction can be started, joined and polled over HTTP. It frees space, and changes no
+ * live value. */
 /* Tier: tsan */
 #include <jansson.h>
 #include <pthread.h>
@@ -67,7 +67,7 @@ static void expect_last_round(struct rest *rest)
 	}
 }
 
-TEST(compaction_reports_what_it_gave_back)
+TEST(compaction_reports_the_freed_space)
 {
 	struct rest *rest = *state;
 	struct client_reply reply;
@@ -142,7 +142,7 @@ TEST(compaction_can_be_cancelled)
 	rest_end(rest);
 }
 
-TEST(those_who_come_together_join)
+TEST(concurrent_compaction_requests_all_succeed)
 {
 	struct rest *rest = *state;
 	struct joiner joiners[JOINERS];
@@ -161,7 +161,7 @@ TEST(those_who_come_together_join)
 	expect_last_round(rest);
 }
 
-TEST(traffic_goes_on_beside_compaction)
+TEST(writes_during_compactions_are_not_lost)
 {
 	struct rest *rest = *state;
 	struct load *load = load_start(rest->server->port, 4);

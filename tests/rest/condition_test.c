@@ -29,7 +29,7 @@ static void *create(void *context)
 	return NULL;
 }
 
-TEST(one_of_many_creators_wins)
+TEST(only_one_of_many_concurrent_creates_succeeds)
 {
 	struct rest *rest = *state;
 	struct creator creators[CLIENTS];

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a page of a configured origin can do all that curl can: the browser may send what it
- * asked for, and hands every answer to the page, whoever refused it and however early; pages of
- * other origins get none. */
+/* Promise: a page of a configured origin can do all that curl can. Its preflights succeed, and
+ * every response has CORS headers, even an early refusal. Other origins get no CORS headers. */
 /* Tier: tsan */
 #include <stdio.h>
 #include <string.h>
@@ -34,7 +33,7 @@ static void expect_header(const struct client_reply *reply, const char *name, co
 }
 
 /* As a browser asks before a PUT with a condition and metadata. */
-TEST(a_browser_is_told_what_it_may_send)
+TEST(preflight_lists_the_allowed_methods_and_headers)
 {
 	static const char *const headers[] = {
 		"Origin: " APP,
@@ -84,7 +83,7 @@ static void exchange(struct rest *rest, const char *line, const char *rest_of_it
 	wire_close(fd);
 }
 
-TEST(a_page_reads_every_answer)
+TEST(every_response_has_cors_headers_only_for_an_allowed_origin)
 {
 	static const struct {
 		const char *line;
@@ -115,7 +114,7 @@ TEST(a_page_reads_every_answer)
 				 rows[row].status, i == 0);
 }
 
-TEST(only_its_pages_have_a_post_sent)
+TEST(post_from_a_foreign_origin_gets_403)
 {
 	static const char line[] = "POST /keys HTTP/1.1";
 	static const char body[] = "Host: h\r\nContent-Length: 3\r\n\r\none";

@@ -194,7 +194,7 @@ static long count_and_kill(struct rest *rest, long before)
 	return after;
 }
 
-TEST(counters_are_exact)
+TEST(concurrent_compare_and_swap_loses_no_increment_across_kills)
 {
 	struct rest *rest = *state;
 	long increments = sample_of(INCREMENTS);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: over HTTP, on a server that leaves it to the system when a write reaches the disk, a
- * write that asks for more is synced before it is answered, and told so. */
+/* Promise: on a server that does not sync by default, a write that requests more durability is
+ * synced before its response. The response reports the durability. */
 /* Tier: tsan */
 #include <stdlib.h>
 #include <string.h>
@@ -47,7 +47,7 @@ static void expect(struct rest *rest, const char *method, const char *target, co
 	client_reply_release(&reply);
 }
 
-TEST(a_write_that_asks_is_synced)
+TEST(write_with_durability_always_is_synced)
 {
 	struct rest *rest = *state;
 
@@ -82,7 +82,7 @@ static void expect_changes(struct rest *rest, const char *target, const char *bo
 }
 
 /* Without a write there is nothing to be durable. */
-TEST(changes_that_ask_are_synced)
+TEST(posted_changes_report_their_effective_durability)
 {
 	static const char *const bodies[] = {
 		"{\"cmd\":\"Set\",\"key\":\"c\",\"value\":\"1\"}\n",

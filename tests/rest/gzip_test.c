@@ -59,7 +59,7 @@ static void expect_packed(struct rest *rest, const char *target)
 	client_reply_release(&head);
 }
 
-TEST(sizes_are_exact)
+TEST(gzip_response_has_the_exact_content_length)
 {
 	struct rest *rest = *state;
 
@@ -71,7 +71,7 @@ TEST(sizes_are_exact)
 }
 
 /* RFC 9110 section 8.6: the Content-Length of a 304 is absent, or that of the 200. */
-TEST(size_of_what_is_unchanged_is_exact)
+TEST(content_length_of_a_304_is_absent_or_matches_the_200)
 {
 	static const char *const codings[] = {"Accept-Encoding: gzip", "Accept-Encoding: br"};
 	struct rest *rest = *state;

@@ -49,7 +49,7 @@ static struct rest *start(const char *names, const char *address)
 	return rest;
 }
 
-TEST(a_page_that_was_led_here_gets_nothing)
+TEST(foreign_host_gets_421_on_every_route)
 {
 	static const struct {
 		const char *method;
@@ -85,7 +85,7 @@ TEST(a_page_that_was_led_here_gets_nothing)
 	rest_end(rest);
 }
 
-TEST(a_name_that_was_given_is_served)
+TEST(configured_host_name_is_served)
 {
 	struct rest *rest = start(OWN, "127.0.0.1:0");
 
@@ -95,7 +95,7 @@ TEST(a_name_that_was_given_is_served)
 }
 
 /* In a network of containers the server cannot know what it is called. */
-TEST(beyond_loopback_names_count_once_there_are_some)
+TEST(public_listener_checks_the_host_only_if_names_are_configured)
 {
 	struct rest *rest = start("", "0.0.0.0:0");
 

@@ -141,7 +141,7 @@ static void expect_end(struct stream *stream)
 	stream_close(stream);
 }
 
-TEST(an_idle_stream_and_a_wait_end_with_their_token)
+TEST(idle_watch_and_long_poll_end_when_their_jwt_expires)
 {
 	struct app *app = *state;
 	long long deadline_ms = test_now_ms() + DEADLINE_MS;
@@ -158,7 +158,7 @@ TEST(an_idle_stream_and_a_wait_end_with_their_token)
 	expect_end(&stream);
 }
 
-TEST(each_file_is_reloaded_by_itself)
+TEST(each_jwks_file_is_reloaded_independently)
 {
 	struct app *app = *state;
 	struct stream rotated, emptied;

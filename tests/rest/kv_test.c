@@ -66,7 +66,7 @@ TEST(escaped_nul_does_not_end_a_key)
 	rest_expect_value(rest, "/keys/a%00", "nul", 3);
 }
 
-TEST(odd_bytes_in_keys_are_kept_apart)
+TEST(keys_with_special_bytes_do_not_collide)
 {
 	static const char *const targets[] = {
 		"/keys/%FF", "/keys/+",	  "/keys/%20",	  "/keys/%0A", "/keys/%25", "/keys/%2525",
@@ -100,7 +100,7 @@ TEST(head_answers_as_get_without_a_body)
 	rest_expect(rest, "GET", "/keys/h", 200);
 }
 
-TEST(delete_removes_once)
+TEST(second_delete_gets_404)
 {
 	struct rest *rest = *state;
 	struct client_reply reply;

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a value of any size within the limit goes in and comes out, byte for byte, in the memory
- * of a few chunks, whatever form its body has; what is refused is refused early; whoever leaves in
- * the middle leaves nothing behind.
+/* Promise: a value of any size within the limit round-trips in the memory of a few chunks, with any
+ * body framing. Refusals come early. An aborted upload leaks nothing.
  *
  * $LARGE_TEST_MIB is the size of the largest value, 96 MiB where it is not set. */
 /* Tier: tsan_soak */
@@ -202,7 +201,7 @@ static long put(struct rest *rest, const char *target, size_t size, bool is_chun
 	return status;
 }
 
-TEST(every_size_comes_back)
+TEST(values_of_every_size_round_trip)
 {
 	static const size_t sizes[] = {CHUNK - 1, CHUNK,	 CHUNK + 1,	 2 * CHUNK - 1,
 				       2 * CHUNK, 2 * CHUNK + 1, 5 * CHUNK + 100};
@@ -225,7 +224,7 @@ TEST(every_size_comes_back)
 }
 
 /* A large value is a resource as others are. */
-TEST(large_value_is_a_resource)
+TEST(large_value_supports_head_preconditions_and_delete)
 {
 	enum { SIZE = 3 * CHUNK + 5 };
 	struct rest *rest = *state;
@@ -255,7 +254,7 @@ TEST(large_value_is_a_resource)
 	rest_expect(rest, "GET", "/keys/is", 404);
 }
 
-TEST(large_value_gets_a_key_of_the_servers)
+TEST(posted_large_value_gets_a_generated_key)
 {
 	struct rest *rest = *state;
 	unsigned char *body = make_value(2 * CHUNK + 3, false);
@@ -283,7 +282,7 @@ static struct rest *start_with_limit(void)
 	return rest_start(options);
 }
 
-TEST(limit_holds_at_its_edge)
+TEST(value_size_limit_is_exact)
 {
 	struct rest *rest = start_with_limit();
 
@@ -296,7 +295,7 @@ TEST(limit_holds_at_its_edge)
 	rest_end(rest);
 }
 
-TEST(announced_length_beyond_the_limit_ends_before_the_body)
+TEST(content_length_over_the_limit_is_refused_before_the_body)
 {
 	struct rest *rest = start_with_limit();
 	int fd = begin_sized(rest, "over", 1000 * (size_t)MIB);
@@ -361,7 +360,7 @@ static bool send_chunks(int fd, size_t count, bool (*send)(int fd, const void *d
 
 /* The client waits for nothing: it is told although it goes on sending, and is cut off in the
  * end. */
-TEST(chunked_body_beyond_the_limit_is_told_at_once)
+TEST(chunked_body_over_the_limit_is_refused_at_once)
 {
 	struct rest *rest = start_with_limit();
 	struct wire_reply reply;
@@ -382,7 +381,7 @@ TEST(chunked_body_beyond_the_limit_is_told_at_once)
 }
 
 /* What is wrong with its head is told however long the body gets, whose length nobody knows. */
-TEST(chunked_body_that_is_refused_by_its_head_is_answered)
+TEST(endless_chunked_upload_with_a_bad_parameter_gets_400)
 {
 	struct rest *rest = *state;
 	struct wire_reply reply;
@@ -426,7 +425,7 @@ static unsigned long long read_stat(struct rest *rest, const char *name)
 /* The client leaves at each point of an upload: before the body, within a chunk, at the end of one,
  * between two, before the last byte. Nothing of the upload is visible, its memory is freed, and a
  * compaction drops its parts. This needs a server without other values. */
-TEST_WITH(client_that_leaves_leaves_nothing, setup, rest_teardown)
+TEST_WITH(aborted_upload_leaks_no_key_memory_or_disk_space, setup, rest_teardown)
 {
 	static const size_t offsets[] = {0,	    1,	       CHUNK - 1,     CHUNK,
 					 CHUNK + 1, 2 * CHUNK, 3 * CHUNK + 9, 5 * CHUNK - 1};
@@ -472,7 +471,7 @@ TEST(upload_that_trickles_is_cut_off)
 }
 
 /* The body timeout applies to each chunk, and not to the whole upload. */
-TEST(upload_that_gets_on_is_not_cut_off)
+TEST(steady_upload_outlasts_the_body_timeout)
 {
 	static const char *const options[] = {"--body-timeout-ms", "6000", NULL};
 	struct rest *rest = rest_start(options);
@@ -487,7 +486,7 @@ TEST(upload_that_gets_on_is_not_cut_off)
 	rest_end(rest);
 }
 
-TEST(server_ends_in_the_middle_of_uploads)
+TEST(shutdown_during_uploads_stores_no_partial_value)
 {
 	static const char *const options[] = {"--max-value-bytes", "1GiB", NULL};
 	struct rest *rest = rest_start(options);
@@ -515,7 +514,7 @@ enum { UPLOADS = 64, UPLOAD_BYTES = 3 * CHUNK + 1 };
 
 /* More than there is room for: those let in go on to their end, the others are told to come later
  * before they send a thing, and small writes go on beside them. */
-TEST(many_uploads_stay_within_the_room)
+TEST(concurrent_uploads_stay_within_the_memory_budget)
 {
 	static const char *const options[] = {"--flight-bytes-max", "32MiB", NULL};
 	static const char *const held = "16777216 of 16777216 bytes for long bodies are in use";

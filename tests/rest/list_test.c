@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: keys of any bytes that were put are in the list, as they were, by way of real HTTP, also
- * after a compaction and after the server was started again; a page that has no room beside the
- * bytes in flight is refused, as a value is; and new keys are in the order in which their values
- * had come. */
+/* Promise: over real HTTP, keys of any bytes are listed unchanged, also after a compaction and a
+ * restart. A page that exceeds the budget of bytes in flight is refused. Generated keys are in the
+ * order in which their values arrived. */
 /* Tier: tsan */
 #include <stdio.h>
 #include <stdlib.h>
@@ -156,7 +155,7 @@ static void expect_soon(struct rest *rest, const char *target, long status)
 }
 
 /* Only a short page is sent whatever else is held. */
-TEST_WITH(a_long_page_needs_room_as_a_value_does, NULL, NULL)
+TEST_WITH(long_page_gets_503_when_the_memory_budget_is_full, NULL, NULL)
 {
 	static const char *const options[] = {"--flight-bytes-max", "8MiB", NULL};
 	struct rest *rest = rest_start(options);
@@ -188,7 +187,7 @@ TEST_WITH(a_long_page_needs_room_as_a_value_does, NULL, NULL)
 
 /* Some thousand keys go, beside others that are put; what stays, and what was put, is there after a
  * kill. */
-TEST(many_keys_are_removed_for_good)
+TEST(prefix_delete_survives_a_kill)
 {
 	enum { MANY = 1000 };
 	struct rest *rest = *state;
@@ -235,8 +234,8 @@ static void expect_location(int fd, char out[CLIENT_HEADER_BYTES])
 	wire_close(fd);
 }
 
-/* Who reads a queue has gone on behind the one that was faster. */
-TEST(a_value_that_takes_long_to_come_gets_a_later_key)
+/* The reader of a queue has already moved beyond the faster request's key. */
+TEST(slower_post_gets_the_later_generated_key)
 {
 	static const char slow_head[] = "POST /keys HTTP/1.1\r\nHost: h\r\nContent-Length: 4\r\n"
 					"Expect: 100-continue\r\n\r\n";

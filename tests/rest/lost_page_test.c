@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a segment that loses its pages under a server costs the values in them and nothing else:
- * a client that asks for one gets an error, and the server goes on. */
+/* Promise: if a segment loses pages under a running server, only reads of the values in those pages
+ * fail. The server keeps running. */
 /* Tier: tsan */
 #include <stdio.h>
 #include <string.h>
@@ -23,7 +23,7 @@ static void name_key(int n, char target[32])
 	snprintf(target, 32, "/keys/k%02d", n);
 }
 
-TEST(lost_pages_cost_their_values_only)
+TEST(truncated_segment_fails_reads_of_the_lost_values_only)
 {
 	struct rest *rest = *state;
 	char value[VALUE_BYTES];

@@ -165,7 +165,7 @@ TEST(one_loop_serves_every_busy_connection)
 }
 
 /* Their writes are waiting for the disk when they go. */
-TEST(clients_that_leave_do_no_harm)
+TEST(server_keeps_serving_after_clients_disconnect_during_writes)
 {
 	static const char head[] =
 		"PUT /keys/left HTTP/1.1\r\nHost: h\r\nContent-Length: 4\r\n\r\n";

@@ -64,7 +64,7 @@ static unsigned long long metric(struct rest *rest, const char *name)
 
 #define MEASURED "\naryavarth_http_request_duration_seconds_count "
 
-TEST(each_request_is_counted_and_written_once)
+TEST(each_request_is_counted_and_logged_once)
 {
 	struct rest *rest = *state;
 	char *messages;
@@ -124,7 +124,7 @@ TEST(refused_requests_and_streams_count_too)
 }
 
 /* Its client goes while the request waits for a key. */
-TEST(client_that_goes_early_is_499)
+TEST(request_of_a_disconnected_client_is_counted_once_as_499_or_404)
 {
 	static const char text[] = "GET /keys/none HTTP/1.1\r\nHost: h\r\nPrefer: wait=1\r\n"
 				   "X-Request-Id: early\r\n\r\n";
@@ -141,7 +141,7 @@ TEST(client_that_goes_early_is_499)
 }
 
 /* The server answers after the library has given the request up. */
-TEST(body_that_stops_counts_with_its_answer)
+TEST(stalled_upload_is_counted_with_its_status_400)
 {
 	static const char text[] = "POST /changes HTTP/1.1\r\nHost: h\r\n"
 				   "Transfer-Encoding: chunked\r\n\r\n5\r\n{\"seq\r\n";
@@ -160,7 +160,7 @@ TEST(body_that_stops_counts_with_its_answer)
 	assert_int_equal(metric(rest, MEASURED), measured + 2);
 }
 
-TEST(only_requests_that_wait_are_not_measured)
+TEST(long_polls_are_excluded_from_the_latency_histogram)
 {
 	struct rest *rest = *state;
 	unsigned long long measured = metric(rest, MEASURED);

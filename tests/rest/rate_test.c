@@ -242,7 +242,7 @@ TEST(ended_stream_counts_only_as_a_request_until_its_client_closes)
 	expect_last(open_as("ann", "GET /changes", ""), 429, "32 open requests");
 }
 
-TEST(zero_is_no_limit)
+TEST(limit_of_zero_means_unlimited)
 {
 	const char *const options[] = {"--tokens", tokens_path, "--user-writes=0",
 				       "--user-streams=0", NULL};
@@ -260,7 +260,7 @@ TEST(zero_is_no_limit)
 	}
 }
 
-TEST(shutdown_ends_a_slowed_upload_and_says_where)
+TEST(shutdown_ends_a_throttled_upload_and_names_the_line)
 {
 	int fd = send_as("slow", "POST /changes", "", changes("slow/1/", 1500, false));
 

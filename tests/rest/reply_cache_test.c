@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: an answer that is sent again is the one that would be made anew: a GET sees the last
- * acknowledged write whatever was asked for before, conditions and HEAD and CORS too, and all
- * fields are those of the first time. */
+/* Promise: a cached response equals a fresh one, with the same headers. A GET sees the last
+ * acknowledged write after any earlier request, including conditional, HEAD and CORS requests. */
 /* Tier: tsan */
 #include <stdio.h>
 #include <stdlib.h>
@@ -146,17 +145,17 @@ static void read_and_write(struct rest *rest)
 	free(model);
 }
 
-TEST_WITH(every_get_sees_the_last_write_with_little_room, setup_small, rest_teardown)
+TEST_WITH(get_sees_the_last_write_with_a_small_cache, setup_small, rest_teardown)
 {
 	read_and_write(*state);
 }
 
-TEST(every_get_sees_the_last_write_with_room_for_all)
+TEST(get_sees_the_last_write_with_a_large_cache)
 {
 	read_and_write(*state);
 }
 
-TEST_WITH(every_get_sees_the_last_write_without_room, setup_none, rest_teardown)
+TEST_WITH(get_sees_the_last_write_without_a_cache, setup_none, rest_teardown)
 {
 	read_and_write(*state);
 }
@@ -175,7 +174,7 @@ static void take_head(struct rest *rest, char *out, size_t size)
 	client_reply_release(&reply);
 }
 
-TEST_WITH(heads_are_the_same_every_time, rest_setup, rest_teardown)
+TEST_WITH(cached_response_has_the_same_headers, rest_setup, rest_teardown)
 {
 	struct rest *rest = *state;
 	struct client_reply reply;
@@ -248,7 +247,7 @@ static void damage_log(const struct rest *rest, const char *value)
 
 /* Whether answers are kept at all: a value that was read twice does not need the file any more, and
  * one that was read once does. */
-TEST(what_was_sent_is_not_read_again)
+TEST(value_read_twice_is_served_from_the_cache)
 {
 	struct rest *rest = *state;
 
@@ -267,7 +266,7 @@ TEST(what_was_sent_is_not_read_again)
 	rest_expect(rest, "HEAD", "/keys/read", 500);
 }
 
-TEST_WITH(without_room_all_is_read_again, setup_none, rest_teardown)
+TEST_WITH(every_get_reads_the_log_without_a_cache, setup_none, rest_teardown)
 {
 	struct rest *rest = *state;
 
@@ -279,7 +278,7 @@ TEST_WITH(without_room_all_is_read_again, setup_none, rest_teardown)
 }
 
 /* Neither those that stay nor those that went count as being sent. */
-TEST_WITH(kept_answers_are_not_in_flight, setup_small, rest_teardown)
+TEST_WITH(cached_responses_do_not_count_as_bytes_in_flight, setup_small, rest_teardown)
 {
 	struct rest *rest = *state;
 	unsigned long long before;
@@ -301,7 +300,7 @@ TEST_WITH(kept_answers_are_not_in_flight, setup_small, rest_teardown)
 }
 
 /* Sent at once, on one connection. */
-TEST_WITH(requests_in_a_row_each_get_their_own, rest_setup, rest_teardown)
+TEST_WITH(pipelined_gets_each_return_their_own_value, rest_setup, rest_teardown)
 {
 	static const char both[] = "GET /keys/one HTTP/1.1\r\nHost: h\r\n\r\n"
 				   "GET /keys/two HTTP/1.1\r\nHost: h\r\n\r\n"

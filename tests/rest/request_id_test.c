@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: an id goes with the one request that it came with: not with the next one on the
- * connection, not with an answer that is sent again; what is refused before it is understood has
- * one too. */
+/* Promise: a request ID belongs to one request. It leaks neither into the next request of the
+ * connection nor into a cached response. A request that is refused early has an ID too. */
 /* Tier: tsan */
 #include <string.h>
 
@@ -29,7 +28,7 @@ static void expect_id(struct rest *rest, const char *method, const char *target,
 	client_reply_release(&reply);
 }
 
-TEST(an_id_is_of_one_request_only)
+TEST(request_id_does_not_leak_into_later_responses)
 {
 	struct rest *rest = *state;
 
@@ -47,7 +46,7 @@ TEST(an_id_is_of_one_request_only)
 	}
 }
 
-TEST(what_is_refused_early_has_an_id)
+TEST(early_refusal_has_a_request_id)
 {
 	static const struct {
 		const char *bytes;

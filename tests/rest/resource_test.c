@@ -11,7 +11,7 @@
 GROUP(rest_setup, rest_teardown);
 
 /* The value is large enough to come in many chunks. Each range must have exactly its bytes. */
-TEST(parts_make_the_whole)
+TEST(each_range_returns_exactly_its_bytes)
 {
 	enum { VALUE_BYTES = 300001, PART_BYTES = 65537 };
 	static unsigned char value[VALUE_BYTES];
@@ -41,7 +41,7 @@ TEST(parts_make_the_whole)
 	}
 }
 
-TEST(what_a_range_cannot_have_is_told)
+TEST(unsatisfiable_range_gets_416_and_ranges_bypass_the_cache)
 {
 	struct rest *rest = *state;
 	struct client_reply reply;
@@ -95,7 +95,7 @@ static void expect_names(const struct client_reply *reply, char fields[NAMES][16
 }
 
 /* The head of the answer is longer than most; the connection serves what comes after it, too. */
-TEST(as_much_metadata_as_can_be_comes_back)
+TEST(metadata_at_the_size_limit_round_trips)
 {
 	struct rest *rest = *state;
 	const char *headers[NAMES + 1];

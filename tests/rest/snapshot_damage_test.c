@@ -265,7 +265,7 @@ static void end(struct scene *scene, uint64_t ignored, uint64_t used)
 	free(scene);
 }
 
-TEST(flipped_byte_changes_nothing)
+TEST(flipped_byte_in_the_hint_file_changes_no_response)
 {
 	uint64_t flips = number_from("ARYAVARTH_FLIPS", FLIPS / one_in());
 	struct scene *scene = start();
@@ -277,7 +277,7 @@ TEST(flipped_byte_changes_nothing)
 	end(scene, (flips + 1) / 2, flips / 2);
 }
 
-TEST(lost_contents_change_nothing)
+TEST(truncated_or_overwritten_hint_file_changes_no_response)
 {
 	struct scene *scene = start();
 
@@ -421,7 +421,7 @@ static void expect_found(struct scene *scene, struct location location)
 	program_release(&program);
 }
 
-TEST(flipped_byte_of_a_log_is_found)
+TEST(flipped_byte_in_a_segment_is_detected)
 {
 	uint64_t flips = number_from("ARYAVARTH_FLIPS", sample_of(LOG_FLIPS - 1) + 1);
 	struct scene *scene = start();

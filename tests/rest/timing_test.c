@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: times are of the one request that asked for them: no answer that is sent again has any,
- * and no answer with times is cached. */
+/* Promise: Server-Timing belongs to the request that asked for it. No cached response has that
+ * header. */
 /* Tier: tsan */
 #include <string.h>
 
@@ -28,7 +28,7 @@ static void expect(struct rest *rest, const char *method, const char *header, lo
 	client_reply_release(&reply);
 }
 
-TEST(times_are_of_one_request)
+TEST(server_timing_does_not_leak_into_later_responses)
 {
 	static const char prefer[] = "Prefer: server-timing";
 	struct rest *rest = *state;

@@ -282,7 +282,7 @@ static void try_operation(const struct guarded *guarded, const char *method, con
 	printf("\n");
 }
 
-TEST(table_of_all_requests)
+TEST(every_api_operation_admits_exactly_the_expected_callers)
 {
 	const struct guarded *guarded = *state;
 	struct client_reply reply;
@@ -309,7 +309,7 @@ TEST(table_of_all_requests)
 /* ---- What is hidden ---- */
 
 /* `ask` fails the test if any reply tells of what is hidden. */
-TEST(no_reply_tells_of_hidden_keys)
+TEST(no_response_reveals_unreadable_keys)
 {
 	static const struct {
 		const char *method;
@@ -366,7 +366,7 @@ static bool is_partial(const struct guarded *guarded, const char *method, const 
 }
 
 /* Otherwise a backup with a weak token, or with none, would look like a complete one. */
-TEST(replies_that_leave_out_keys_say_so)
+TEST(responses_filtered_by_permission_are_marked_partial)
 {
 	const struct guarded *guarded = *state;
 
@@ -379,7 +379,7 @@ TEST(replies_that_leave_out_keys_say_so)
 }
 
 /* A reader who needs a removal that is gone is told to forget its own keys, and no others. */
-TEST(reset_is_for_own_keys)
+TEST(feed_reset_names_only_the_readable_prefix)
 {
 	const struct guarded *guarded = *state;
 	struct stream stream;

@@ -194,7 +194,7 @@ static void expect_sum(struct client *client)
 	client_reply_release(&reply);
 }
 
-TEST(transfers_keep_the_sum)
+TEST(concurrent_transfers_preserve_the_total_balance)
 {
 	struct rest *rest = *state;
 	struct transfer_client clients[CLIENTS + 1];

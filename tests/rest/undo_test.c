@@ -93,7 +93,7 @@ static unsigned long long last_change(struct rest *rest)
 	return seq;
 }
 
-TEST_WITH(acknowledged_writes_stay, rest_setup, rest_teardown)
+TEST_WITH(undo_keeps_concurrent_acknowledged_writes, rest_setup, rest_teardown)
 {
 	struct rest *rest = *state;
 	struct crowd *crowd = calloc(1, sizeof(*crowd));
@@ -127,7 +127,7 @@ TEST_WITH(acknowledged_writes_stay, rest_setup, rest_teardown)
 enum { LARGE_COUNT = 100, LARGE_BYTES = 256 * 1024 };
 
 /* The sockets do not take all of it at once, and the client does not read. */
-TEST(long_reply_breaks_off)
+TEST(shutdown_aborts_a_long_history_response_without_a_mark)
 {
 	static const char *const options[] = {"--shutdown-timeout-ms", "300", NULL};
 	static char bytes[LARGE_BYTES + 1];

@@ -69,7 +69,7 @@ static void if_none_match(struct rest *rest, const char *key, char out[64])
 	take_tag(rest, "GET", target, 200, out);
 }
 
-TEST(missing_key_is_waited_for)
+TEST(long_poll_returns_when_a_missing_key_is_created)
 {
 	struct rest *rest = *state;
 	int fd = ask(rest, "/keys/result", 50, "");
@@ -82,7 +82,7 @@ TEST(missing_key_is_waited_for)
 	expect_reply(ask(rest, "/keys/result", 50, ""), 200, "42");
 }
 
-TEST(known_value_is_waited_out)
+TEST(long_poll_returns_when_the_value_changes_or_is_deleted)
 {
 	struct rest *rest = *state;
 	char known[64];
@@ -104,7 +104,7 @@ TEST(known_value_is_waited_out)
 }
 
 /* A proxy that compresses the reply changes its tag. */
-TEST(a_tag_changed_by_a_proxy_is_waited_out)
+TEST(long_poll_accepts_an_etag_changed_by_a_proxy)
 {
 	struct rest *rest = *state;
 	char known[64], changed[80];
@@ -119,7 +119,7 @@ TEST(a_tag_changed_by_a_proxy_is_waited_out)
 	expect_reply(fd, 200, "2");
 }
 
-TEST(time_passes)
+TEST(long_poll_times_out_with_304_or_404)
 {
 	struct rest *rest = *state;
 	char known[64];
@@ -141,7 +141,7 @@ TEST(expiry_ends_the_wait)
 	expect_reply(ask(rest, "/keys/brief", 50, known), 404, NULL);
 }
 
-TEST(changes_are_waited_for)
+TEST(long_poll_of_the_feed_returns_on_a_change_or_timeout)
 {
 	struct rest *rest = *state;
 	struct stream stream;
@@ -211,7 +211,7 @@ TEST(other_keys_do_not_end_the_wait)
 	assert_true(writer.writes > 10);
 }
 
-TEST(stop_ends_the_wait)
+TEST(shutdown_ends_a_long_poll)
 {
 	struct rest *rest = rest_start(NULL);
 	int fd = ask(rest, "/keys/none", 50, "");

@@ -26,7 +26,7 @@ static void open_events(struct rest *rest, const char *target, const char *heade
 	assert_memory_equal(stream_next(stream, WIRE_TIMEOUT_MS), "retry: ", 7);
 }
 
-TEST(follower_gets_the_changes_of_its_prefix)
+TEST(watcher_gets_the_changes_of_its_prefix)
 {
 	struct rest *rest = *state;
 	struct stream stream;
@@ -47,7 +47,7 @@ TEST(follower_gets_the_changes_of_its_prefix)
 	stream_close(&stream);
 }
 
-TEST(expired_value_is_a_change)
+TEST(watcher_gets_an_expire_event)
 {
 	struct rest *rest = *state;
 	struct stream stream;
@@ -67,7 +67,7 @@ TEST(expired_value_is_a_change)
 	stream_close(&stream);
 }
 
-TEST(browser_goes_on_from_its_last_event)
+TEST(event_stream_resumes_from_last_event_id)
 {
 	struct rest *rest = *state;
 	struct stream stream;
@@ -144,7 +144,7 @@ static void wait_for_slot(struct rest *rest)
 }
 
 /* EventSource gives up for good if it gets any other status than 200. */
-TEST(full_table_sends_clients_away)
+TEST(watcher_over_the_limit_gets_503_but_a_browser_gets_200)
 {
 	static const char *const options[] = {"--watchers-max", "1", NULL};
 	struct rest *rest = rest_start(options);
@@ -165,7 +165,7 @@ TEST(full_table_sends_clients_away)
 	rest_end(rest);
 }
 
-TEST(stop_completes_the_streams)
+TEST(shutdown_ends_streams_cleanly)
 {
 	struct rest *rest = rest_start(NULL);
 	struct stream lines, events;

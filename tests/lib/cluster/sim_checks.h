@@ -17,7 +17,7 @@ void sim_checks_count(struct sim_cluster *cluster, const struct sim_message *mes
 /* Checks that the receiver of the InstallSnapshot MESSAGE cannot get the entries instead. */
 void sim_checks_copy(struct sim_cluster *cluster, const struct sim_message *message);
 
-/* Checks that the receiver of MESSAGE, if it leads, counts only a record that the sender has. Call
+/* Checks that a leader that receives MESSAGE counts only a record that the sender has. Call
  * this after Raft has got MESSAGE. */
 void sim_checks_match(struct sim_cluster *cluster, const struct sim_message *message);
 

@@ -366,7 +366,7 @@ static void record(const struct api_request *request)
 
 	if (response->status == 304 || request->call.method == ARY_HEAD)
 		exchange.body.size = 0;
-	/* What another answer stands for, or nobody has read yet, is no answer to be recorded. */
+	/* A cached response, or one whose body is not read yet, is not recorded. */
 	if (!response->is_cached && (exchange.body.data != NULL || exchange.body.size == 0))
 		exchange_write(&exchange);
 	free(sent);

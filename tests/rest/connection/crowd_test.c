@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: when --connections-max are open, a further one is told so at once and closed, on
- * whatever loop it lands, and probes are answered on it; a slot that becomes free is taken
- * again, and so is that of an idle connection. */
+/* Promise: a connection beyond --connections-max is refused at once and closed, on any event loop,
+ * but its probes are answered. The slots of closed and of idle connections are reused. */
 /* Tier: tsan */
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -139,7 +138,7 @@ static void expect_served_soon(int port)
 	}
 }
 
-TEST(one_too_many_is_turned_away)
+TEST(connection_over_the_limit_is_refused_except_for_probes)
 {
 	static const char *const probes[] = {"/livez", "/readyz", "/healthz", "/readyz?verbose"};
 	struct crowd crowd;
@@ -168,7 +167,7 @@ TEST(one_too_many_is_turned_away)
 }
 
 /* None of them keeps its connection for as long as it would take to read its body away. */
-TEST(uploads_that_are_too_many_leave_room_for_probes)
+TEST(uploads_over_the_connection_limit_do_not_block_probes)
 {
 	enum { UPLOADS = 80 };
 	static const char *const heads[] = {
@@ -191,7 +190,7 @@ TEST(uploads_that_are_too_many_leave_room_for_probes)
 	end(&crowd);
 }
 
-TEST(free_slot_is_taken)
+TEST(slot_of_a_closed_connection_is_reused)
 {
 	struct crowd crowd;
 	struct wire_reply reply;
@@ -206,7 +205,7 @@ TEST(free_slot_is_taken)
 	end(&crowd);
 }
 
-TEST(idle_connection_makes_room)
+TEST(idle_connection_is_evicted_for_a_new_one)
 {
 	static const char refused[] =
 		"PUT /nothing HTTP/1.1\r\nHost: h\r\nContent-Length: 9\r\n\r\n";
@@ -234,7 +233,7 @@ TEST(idle_connection_makes_room)
 
 /* A connection that was accepted as surplus is served like any other once a slot is free, and stays
  * open. */
-TEST(surplus_connection_moves_up)
+TEST(surplus_connection_is_served_once_a_slot_is_free)
 {
 	struct crowd crowd;
 	struct wire_reply reply;
@@ -265,7 +264,7 @@ TEST(surplus_connection_moves_up)
 }
 
 /* Beyond the surplus they wait, and are served when it is their turn. */
-TEST(what_is_beyond_the_surplus_waits)
+TEST(server_recovers_from_a_flood_of_silent_connections)
 {
 	struct crowd crowd;
 	int silent[SURPLUS + SLOTS];
@@ -286,7 +285,7 @@ TEST(what_is_beyond_the_surplus_waits)
 
 /* libmicrohttpd misses an EOF that arrives with the request. The server does not wait for the
  * second after which it would look for such connections. */
-TEST(clients_that_half_close_leave_their_slots)
+TEST(half_closed_clients_free_their_slots)
 {
 	static const char *const options[] = {"--connections-max=100", "--threads=2", NULL};
 	struct server *server = server_start(options);

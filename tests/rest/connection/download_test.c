@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: the time for a reply is for each part of a large value: who takes one slowly, but goes
- * on taking it, gets all of it, however long that takes; who stops in the middle is cut off,
- * and nothing is held for him. */
+/* Promise: the response timeout applies to each part of a large value. A slow but steady client
+ * gets the whole value. A stalled client is disconnected, and its memory is freed. */
 /* Tier: tsan */
 #include <stdio.h>
 #include <stdlib.h>
@@ -104,7 +103,7 @@ static bool take(struct taken *taken, int fd, size_t size)
 	return true;
 }
 
-TEST(who_goes_on_is_served_and_who_stops_is_not)
+TEST(slow_download_completes_and_stalled_download_is_disconnected)
 {
 	static struct taken slow;
 	static struct taken stopped;

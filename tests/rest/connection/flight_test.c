@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: bodies being received and values being sent hold no more than --flight-bytes-max, to the
- * byte; what does not fit is told to come later, everything else goes on; and the room comes back
- * whatever becomes of a request. */
+/* Promise: request bodies and values being sent hold at most --flight-bytes-max, to the byte. A
+ * request that does not fit gets 503, and others are served. The budget is released however a
+ * request ends. */
 /* Tier: tsan */
 #include <stdio.h>
 #include <stdlib.h>
@@ -139,7 +139,7 @@ static void finish_all(const int fds[CHUNKS])
 		finish(fds[i]);
 }
 
-TEST(bound_holds_to_the_byte)
+TEST(in_flight_byte_limit_is_exact)
 {
 	struct rest *rest = *state;
 	int fds[CHUNKS];
@@ -159,7 +159,7 @@ TEST(bound_holds_to_the_byte)
 }
 
 /* A body that was let in, and finds the room taken as it grows. */
-TEST(body_is_refused_as_it_grows)
+TEST(body_that_outgrows_the_budget_gets_503)
 {
 	static char more[CHUNK];
 	struct rest *rest = *state;
@@ -182,7 +182,7 @@ TEST(body_is_refused_as_it_grows)
 }
 
 /* Announcing a body reserves no bytes in flight, unless the body is longer than a chunk. */
-TEST(announcing_takes_no_room)
+TEST(content_length_of_a_short_body_reserves_no_memory)
 {
 	struct rest *rest = *state;
 	int fds[64];
@@ -197,7 +197,7 @@ TEST(announcing_takes_no_room)
 
 /* Each long body reserves one chunk, within half of the limit for bytes in flight. A further long
  * body is refused before it is sent. Short bodies still have the other half. */
-TEST(long_bodies_have_half_of_the_room)
+TEST(long_bodies_get_at_most_half_of_the_budget)
 {
 	static const char one_more[] = "PUT /keys/two HTTP/1.1\r\nHost: h\r\n"
 				       "Content-Length: 60000000\r\n\r\n";
@@ -218,7 +218,7 @@ TEST(long_bodies_have_half_of_the_room)
 	rest_expect_flight(rest, 0);
 }
 
-TEST(room_comes_back_when_a_client_leaves)
+TEST(budget_is_released_when_a_client_disconnects)
 {
 	struct rest *rest = *state;
 	int fds[CHUNKS];
@@ -235,7 +235,7 @@ TEST(room_comes_back_when_a_client_leaves)
 }
 
 /* The end comes with the last bytes, which hides it from the library. */
-TEST(room_comes_back_when_bytes_and_end_come_together)
+TEST(budget_is_released_when_eof_arrives_with_a_partial_body)
 {
 	struct rest *rest = *state;
 	long long begin = test_now_ms();
@@ -250,7 +250,7 @@ TEST(room_comes_back_when_bytes_and_end_come_together)
 }
 
 /* A client that has sent everything and ended its side is answered, and not waited for after. */
-TEST(client_that_ended_its_side_is_answered)
+TEST(half_closed_client_gets_its_response)
 {
 	static const char ask[] = "GET /livez HTTP/1.1\r\nHost: h\r\n\r\n";
 	struct rest *rest = *state;
@@ -269,7 +269,7 @@ TEST(client_that_ended_its_side_is_answered)
 	}
 }
 
-TEST(room_comes_back_after_a_timeout)
+TEST(budget_is_released_after_a_body_timeout)
 {
 	static const char *const options[] = {
 		"--flight-bytes-max", "8MiB", "--body-timeout-ms", "3000", "--threads", "1", NULL};
@@ -326,7 +326,7 @@ static void fill_with_replies(struct rest *rest, int fds[3])
 	rest_expect(rest, "GET", "/keys/big", 503);
 }
 
-TEST(room_comes_back_after_a_reply_is_read)
+TEST(budget_is_released_after_a_response_is_read)
 {
 	struct rest *rest = *state;
 	size_t size = MIB - 1000;
@@ -374,7 +374,7 @@ static void disturb(struct rest *rest, int round)
 	reset(fd);
 }
 
-TEST(nothing_is_left_after_mixed_load)
+TEST(mixed_load_leaks_no_budget)
 {
 	static const char *const options[] = {"--flight-bytes-max", "8MiB", "--threads", "4", NULL};
 	struct rest *rest = rest_start(options);

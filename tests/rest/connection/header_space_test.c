@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a write that was carried out is answered, however much of a connection's memory its head
- * takes, in any way that heads can be long; else it is refused, and nothing was changed. */
+/* Promise: an applied write always gets its response, however much of the connection's memory its
+ * headers take. Otherwise the write is refused, and changes nothing. */
 /* Tier: tsan */
 #include <stdio.h>
 #include <stdlib.h>
@@ -219,7 +219,7 @@ static void grow(struct rest *rest, struct shape *shape, size_t *length, int ref
 	assert_true(status != 201);
 }
 
-TEST(all_that_is_at_its_limit_is_taken)
+TEST(put_at_all_header_limits_succeeds)
 {
 	const struct shape shapes[] = {
 		{.method = "PUT", .key_bytes = KEY_MAX, .header_bytes = HEADER_MAX, .fields = 5},
@@ -301,7 +301,7 @@ TEST(trailers_are_answered_or_refused)
 }
 
 /* What is there of the next request lies in the same memory. */
-TEST(next_request_leaves_room)
+TEST(pipelined_request_leaves_space_for_the_response_headers)
 {
 	struct shape shape = {.method = "PUT",
 			      .key_bytes = KEY_MAX,
@@ -316,7 +316,7 @@ TEST(next_request_leaves_room)
 }
 
 /* Both a cached response and a new one either give the value or say that they cannot. */
-TEST(reads_are_answered_or_refused)
+TEST(get_with_growing_headers_gets_200_and_then_431)
 {
 	const struct shape made = {.method = "PUT", .key_bytes = 8};
 	struct shape shape = {.method = "GET", .key_bytes = 8};

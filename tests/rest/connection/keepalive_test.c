@@ -71,7 +71,7 @@ TEST(pipelined_requests_are_answered_in_order)
 
 /* Gateways send requests without a body as chunked ones (from HTTP/2, they do not know that none
  * will follow). Each is followed by the next on the same connection. */
-TEST(an_empty_chunked_body_is_none)
+TEST(empty_chunked_body_counts_as_no_body)
 {
 #define CHUNKED " HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: chunked\r\n\r\n"
 	static const struct {

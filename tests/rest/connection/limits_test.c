@@ -60,7 +60,7 @@ static long put(struct rest *rest, size_t size, bool is_chunked)
 	return status;
 }
 
-TEST(value_at_the_limit_is_taken)
+TEST(value_at_the_limit_is_accepted)
 {
 	struct rest *rest = *state;
 
@@ -125,7 +125,7 @@ static int ask_to_continue(struct rest *rest, const char *length, struct wire_re
 	return wire_receive(*fd_out, true, WIRE_TIMEOUT_MS, reply);
 }
 
-TEST(body_is_asked_for_when_it_fits)
+TEST(body_within_the_limit_gets_100_continue)
 {
 	struct rest *rest = *state;
 	struct wire_reply reply;

@@ -5,7 +5,7 @@
  *
  * libmicrohttpd refuses some requests before our code sees them. Its replies are HTML, and it
  * closes the connection. This is what 0.9.75 (Debian 12) does with the default limits:
- * - 400: a Content-Length that is no number, or has anything after it; a NUL in the name of a
+ * - 400: a Content-Length that is not a number, or has trailing text; a NUL in the name of a
  *   field or before the request line; a chunk whose size has a sign, `0x` or blanks, or whose
  *   data has no line end. 413: a Content-Length of more than 64 bits. Replies about this field
  *   have two heads.
@@ -245,7 +245,7 @@ static const struct oddity oddities[] = {
 };
 
 /* What one version of the library takes, as RFC 9112 lets it, another refuses. */
-TEST(what_versions_differ_in_is_taken_or_refused)
+TEST(syntax_on_which_library_versions_differ_is_stored_exactly_or_refused)
 {
 	static const struct probe probes[] = {
 		CLEAR("a chunk extension", 201,
@@ -272,7 +272,7 @@ TEST(bad_fields_are_refused)
 		probe_refused(*state, &fields[i]);
 }
 
-TEST(odd_requests_are_taken_for_what_they_say)
+TEST(unusual_but_valid_requests_are_accepted)
 {
 	for (size_t i = 0; i < sizeof(oddities) / sizeof(oddities[0]); i++)
 		probe_taken(*state, &oddities[i].probe, oddities[i].target, oddities[i].value);

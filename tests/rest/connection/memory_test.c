@@ -69,7 +69,7 @@ static void hold_slot(void)
 			 100);
 }
 
-TEST(clients_take_turns_and_probes_are_answered)
+TEST(memory_limit_caps_connections_but_probes_are_answered)
 {
 	server = server_start(small);
 	int first = open_client();
@@ -106,7 +106,7 @@ static int watch(const char *request)
 	return number_after(line, sizeof(line), " ");
 }
 
-TEST(a_backup_has_a_reserve)
+TEST(backup_is_served_when_the_watcher_limit_is_reached)
 {
 	server = server_start(small);
 	int max = metric(open_client(), "\naryavarth_watchers_max ");
@@ -117,7 +117,7 @@ TEST(a_backup_has_a_reserve)
 	assert_int_equal(watch("GET /changes" END), 200);
 }
 
-TEST(options_win)
+TEST(explicit_options_override_the_limits_derived_from_memory)
 {
 	static const char *const options[] = {"--memory-bytes=17MiB", "--connections-max=300",
 					      "--watchers-max=200", NULL};

@@ -102,7 +102,7 @@ TEST(ambiguous_requests_are_refused)
 }
 
 /* A folded line could be the end of the field before it, or a field of its own. */
-TEST(folded_line_changes_nothing)
+TEST(folded_header_does_not_corrupt_the_stored_value)
 {
 	static const char bytes[] = PROBE_PUT "X-Folded: a\r\n b\r\nContent-Length: 1\r\n\r\na";
 	struct rest *rest = *state;
@@ -160,7 +160,7 @@ TEST(smuggled_request_is_not_served)
 }
 
 /* Where an empty value lies must not make it look folded. */
-TEST(empty_values_are_fine)
+TEST(empty_header_values_are_accepted)
 {
 	static const char bytes[] = "GET /livez HTTP/1.1\r\nX-One:\r\nX-Two: \t\r\nHost: h\r\n"
 				    "X-Three:\r\n\r\n";
@@ -171,7 +171,7 @@ TEST(empty_values_are_fine)
 	wire_reply_release(&reply);
 }
 
-TEST(old_version_needs_no_host)
+TEST(http_1_0_needs_no_host_header)
 {
 	static const char bytes[] = "GET /livez HTTP/1.0\r\n\r\n";
 	struct rest *rest = *state;

@@ -103,7 +103,7 @@ static void hold(struct rest *rest, int fds[UPLOADS])
 	rest_expect_flight(rest, (uint64_t)UPLOADS * MIB);
 }
 
-TEST(working_memory_counts_and_fits_alone)
+TEST(largest_requests_succeed_alone_and_get_503_beside_uploads)
 {
 	static const char *const reads[] = {"/keys/k0", "/keys?prefix=k0", "/keys?key=k0"};
 	struct rest *rest = *state;
@@ -130,7 +130,7 @@ TEST(working_memory_counts_and_fits_alone)
 	rest_expect_flight(rest, 0);
 }
 
-TEST(a_prefix_delete_passes_stalled_uploads)
+TEST(prefix_delete_succeeds_while_stalled_uploads_fill_the_budget)
 {
 	static const char head[] =
 		"PUT /keys/held HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: 1048576\r\n\r\n";
@@ -154,7 +154,7 @@ TEST(a_prefix_delete_passes_stalled_uploads)
 	rest_expect_flight(rest, 0);
 }
 
-TEST(a_slow_download_of_a_long_record_leaves_room)
+TEST(slow_download_of_a_long_record_leaves_memory_for_writes)
 {
 	static const char head[] = "GET /keys/k0 HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n";
 	struct rest *rest = *state;
@@ -169,7 +169,7 @@ TEST(a_slow_download_of_a_long_record_leaves_room)
 	rest_expect_flight(rest, 0);
 }
 
-TEST(a_long_old_value_keeps_its_attributes)
+TEST(point_in_time_read_of_a_long_value_keeps_its_content_type)
 {
 	struct rest *rest = *state;
 	struct ary_buf text = document(20000);

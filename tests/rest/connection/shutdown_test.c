@@ -14,7 +14,7 @@
 
 enum { ROUNDS = 4, WRITERS = 16, ENOUGH_WRITES = 200, GIVE_UP_MS = 60000 };
 
-TEST(orderly_end_under_load_loses_nothing)
+TEST(graceful_shutdown_under_load_loses_no_write)
 {
 	static const char *const options[] = {"--rotate-bytes", "65536", "--compact-stale-bytes",
 					      "65536", NULL};
@@ -34,7 +34,7 @@ TEST(orderly_end_under_load_loses_nothing)
 	}
 }
 
-TEST(readiness_fails_before_the_end)
+TEST(readiness_fails_after_sigterm)
 {
 	static const char *const options[] = {"--shutdown-delay-ms", "1500", NULL};
 	static const char ask[] = "GET /readyz HTTP/1.1\r\nHost: h\r\n\r\n";
@@ -56,7 +56,7 @@ TEST(readiness_fails_before_the_end)
 	rest_end(rest);
 }
 
-TEST(open_connections_do_not_hold_it_up)
+TEST(open_connections_do_not_delay_shutdown)
 {
 	struct rest *rest = rest_start(NULL);
 	int idle = wire_open(rest->server->port);
@@ -74,7 +74,7 @@ TEST(open_connections_do_not_hold_it_up)
 }
 
 /* They leave with their bodies half sent; the time for requests under way is not for those. */
-TEST(unfinished_bodies_do_not_hold_it_up)
+TEST(abandoned_uploads_do_not_delay_shutdown)
 {
 	static const char *const options[] = {"--shutdown-timeout-ms", "600000", NULL};
 	static const char head[] =
@@ -239,7 +239,7 @@ TEST(body_that_is_being_discarded_gets_its_refusal)
 }
 
 /* Each loop has some. They are given up together, not one loop after the other. */
-TEST(uploads_that_stand_still_do_not_hold_it_up)
+TEST(stalled_uploads_do_not_delay_shutdown)
 {
 	static const char *const options[] = {"--threads", "64", "--shutdown-timeout-ms", "600000",
 					      NULL};

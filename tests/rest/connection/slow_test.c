@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: who sends or takes a request byte by byte, or nothing at all, is cut off at the
- * deadline of what it is at, however steadily it drips; others are served meanwhile. */
+/* Promise: a client that sends or reads byte by byte, or not at all, is disconnected at the
+ * deadline of its current phase. Other clients are served meanwhile. */
 /* Tier: tsan */
 #include <stdio.h>
 #include <stdlib.h>
@@ -126,7 +126,7 @@ static int send_long_array(struct rest *rest)
 }
 
 /* Each MiB of a long array has the time of a body. */
-TEST(long_array_has_more_time)
+TEST(large_transaction_gets_a_longer_body_timeout)
 {
 	int status = 0;
 
@@ -173,7 +173,7 @@ TEST(idle_connection_is_closed)
 }
 
 /* The server can only notice while its own buffers are full, so more is asked for than fits. */
-TEST(reply_that_is_not_taken_is_given_up)
+TEST(unread_response_is_aborted_after_the_timeout)
 {
 	static const char *const options[] = {"--reply-timeout-ms", "3000", "--max-value-bytes",
 					      "4MiB", NULL};
@@ -208,7 +208,7 @@ TEST(reply_that_is_not_taken_is_given_up)
 
 /* All connection slots, and the extra ones for probes, are taken by connections that send
  * nothing. */
-TEST(full_house_is_cleared)
+TEST(silent_connections_that_fill_all_slots_time_out)
 {
 	static const char *const options[] = {"--connections-max", "4", "--header-timeout-ms",
 					      "300", NULL};

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: every limit holds exactly, and is decided by the head where the head tells; a service
- * that stops serves what it can and closes; memory that runs out is answered, never guessed. */
+/* Promise: every limit is exact, and is checked from the headers where possible. A draining server
+ * still responds, and closes the connection. Out of memory gives 503, never a wrong response. */
 /* Tier: tsan */
 #include <stdio.h>
 #include <stdlib.h>
@@ -137,7 +137,7 @@ static const struct {
 
 enum { BODYLESS = sizeof(bodyless) / sizeof(bodyless[0]) };
 
-TEST(bodies_are_for_put_only)
+TEST(unexpected_body_gets_400)
 {
 	for (size_t i = 0; i < BODYLESS; i++) {
 		struct api_request request;
@@ -156,7 +156,7 @@ TEST(bodies_are_for_put_only)
 	}
 }
 
-TEST(an_empty_body_is_none)
+TEST(empty_body_counts_as_no_body)
 {
 	for (size_t i = 0; i < BODYLESS; i++) {
 		for (int chunked = 0; chunked < 2; chunked++) {
@@ -171,7 +171,7 @@ TEST(an_empty_body_is_none)
 	}
 }
 
-TEST(draining_serves_and_closes)
+TEST(draining_server_responds_and_closes_the_connection)
 {
 	struct api_fixture *fixture = *state;
 	struct api_request request;
@@ -197,7 +197,7 @@ TEST(draining_serves_and_closes)
 	assert_int_equal(api_send(fixture, "GET", "/keys/k"), 200);
 }
 
-TEST_WITH(stop_before_the_store_is_open_is_said, NULL, NULL)
+TEST_WITH(shutdown_before_the_store_opens_gives_503, NULL, NULL)
 {
 	struct api_fixture fixture;
 	struct api_request request;
@@ -213,7 +213,7 @@ TEST_WITH(stop_before_the_store_is_open_is_said, NULL, NULL)
 }
 
 /* A read fails at every allocation in turn: 503, or the right answer. */
-TEST(reads_answer_memory_running_out)
+TEST(read_gets_503_when_out_of_memory)
 {
 	unsigned status = 503;
 	unsigned long n = 0;
@@ -259,7 +259,7 @@ static unsigned put_failing_at(struct api_fixture *fixture, unsigned long n, con
 
 /* What was answered 201 is there, and what was answered 503 is not, wherever memory ran out. More
  * than one round: buffers that have grown once are not allocated again, so that others are hit. */
-TEST(writes_tell_the_truth_when_memory_runs_out)
+TEST(write_status_matches_the_stored_state_when_out_of_memory)
 {
 	unsigned refused = 0;
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: what the disk does wrong is answered as what it is: nothing is said to be stored that
- * may not be, reads go on, and readiness and statistics tell why. */
+/* Promise: disk faults are reported accurately. No uncertain write is acknowledged, reads continue,
+ * and /readyz and /stats give the cause. */
 /* Tier: tsan */
 #include <errno.h>
 #include <stdlib.h>
@@ -105,7 +105,7 @@ TEST_WITH(full_disk_shows_in_readiness_and_stats, NULL, NULL)
 	api_fixture_destroy(&fixture);
 }
 
-TEST(unreadable_value_is_not_a_miss)
+TEST(read_error_gets_500_and_not_404)
 {
 	struct api_fixture *fixture = *state;
 
@@ -114,7 +114,7 @@ TEST(unreadable_value_is_not_a_miss)
 	assert_int_equal(api_send(fixture, "GET", "/keys/old"), 200);
 }
 
-TEST(failed_compaction_is_told_and_changes_nothing)
+TEST(failed_compaction_is_reported_and_loses_no_data)
 {
 	struct api_fixture *fixture = *state;
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a request for which there is no memory, at whatever point, is answered 503 as just that
- * and changes nothing, or is answered as ever and whole; the next one works. */
+/* Promise: if any allocation fails, a request either gets 503 for lack of memory and changes
+ * nothing, or gets its usual, complete response. The next request works. */
 /* Tier: tsan_soak */
 #include <jansson.h>
 #include <stdio.h>

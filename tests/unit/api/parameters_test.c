@@ -117,7 +117,7 @@ TEST(parameters_of_other_methods_are_refused)
 	expect(fixture, "PUT", "at=1", 400, "at is a parameter of GET, not of PUT");
 }
 
-TEST(the_words_of_other_stores_get_ours)
+TEST(parameters_and_paths_of_other_stores_get_a_hint)
 {
 	make_cache(*state);
 	expect(*state, "PUT", "cas=7", 400, "If-Match");

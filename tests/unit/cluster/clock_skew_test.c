@@ -73,7 +73,7 @@ static void expect_ahead(const struct node *node, int64_t least_ms, int64_t most
 			 (long long)most_ms);
 }
 
-TEST(the_way_of_a_reply_makes_no_difference)
+TEST(asymmetric_latency_is_not_mistaken_for_skew)
 {
 	struct node *node = *state;
 
@@ -85,7 +85,7 @@ TEST(the_way_of_a_reply_makes_no_difference)
 	assert_int_equal(node->cluster->clocks.known, 1 | 1 << OTHER);
 }
 
-TEST(a_difference_is_as_exact_as_the_best_reply)
+TEST(skew_is_as_precise_as_the_fastest_round_trip)
 {
 	struct node *node = *state;
 
@@ -219,7 +219,7 @@ TEST(the_sample_of_a_former_member_is_dropped)
 
 /* ---- Who is right ---- */
 
-TEST_WITH(most_clocks_are_right, NULL, NULL)
+TEST_WITH(clock_is_wrong_only_if_it_differs_from_a_majority, NULL, NULL)
 {
 	static const struct {
 		int64_t hours[5];
@@ -258,7 +258,7 @@ TEST_WITH(most_clocks_are_right, NULL, NULL)
 	}
 }
 
-TEST_WITH(a_minute_is_allowed, NULL, NULL)
+TEST_WITH(skew_of_up_to_one_minute_is_tolerated, NULL, NULL)
 {
 	int64_t ahead_ms[ARY_PEERS_MAX] = {60000};
 

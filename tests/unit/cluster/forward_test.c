@@ -180,7 +180,7 @@ TEST(writes_wait_for_the_window)
 	leave_silent_leader(fd);
 }
 
-TEST(small_writes_of_other_keys_pass_a_full_window_within_their_own)
+TEST(small_writes_of_other_keys_bypass_a_full_window_up_to_a_limit)
 {
 	enum { WRITES = 8, LARGE = 2, IMPORT = 3 };
 	static const uint8_t large[8192];
@@ -316,7 +316,7 @@ TEST(a_write_waits_for_a_lost_leader_while_its_data_arrives)
 	leave_silent_leader(fd);
 }
 
-TEST(a_result_that_overtakes_ends_a_write_once_but_no_import)
+TEST(result_on_the_control_channel_completes_a_write_once_but_not_an_import)
 {
 	int fd = follow_silent_leader();
 

@@ -68,7 +68,7 @@ static void receive_heartbeat(uint64_t term)
 	ary_cluster_enqueue(cluster, inbound);
 }
 
-TEST(a_heartbeat_of_a_later_term_ends_the_claim)
+TEST(heartbeat_of_a_later_term_ends_the_leadership_claim)
 {
 	assert_true(claims_to_lead());
 	receive_heartbeat(2);
@@ -83,7 +83,7 @@ TEST(a_hung_node_stays_leader_only_as_the_single_voter)
 	assert_true(claims_to_lead());
 }
 
-TEST(messages_are_dropped)
+TEST(hung_node_drops_raft_messages)
 {
 	hang();
 	receive_heartbeat(2);
@@ -95,7 +95,7 @@ static void ignore(struct ary_read *read)
 	(void)read;
 }
 
-TEST(reads_time_out)
+TEST(reads_on_a_hung_node_time_out)
 {
 	struct ary_read read = {.done = ignore};
 

@@ -95,7 +95,7 @@ static bool accepts(struct ary_buf *lines, uint64_t last)
 	return is_accepted;
 }
 
-TEST(the_count_of_a_jump_needs_its_line)
+TEST(append_across_a_revision_gap_needs_a_jump_record)
 {
 	struct ary_buf lines = {0};
 
@@ -145,7 +145,7 @@ TEST(random_entries_must_follow_each_other)
 }
 
 /* The HELLO of an earlier version is a prefix of today's. */
-TEST(only_a_whole_hello_knows_jumps)
+TEST(peer_with_a_shorter_hello_counts_as_lacking_jump_support)
 {
 	struct ary_buf hello = {0};
 

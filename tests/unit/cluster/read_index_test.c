@@ -86,7 +86,7 @@ TEST(confirmation_of_a_former_member_does_not_count)
 	assert_int_equal(read.status, ARY_OK);
 }
 
-TEST(a_batch_shares_the_next_round)
+TEST(batch_of_reads_shares_the_next_confirmation_round)
 {
 	enum { BATCHES = 2, READS = 3 };
 	static bool is_done[BATCHES][READS];

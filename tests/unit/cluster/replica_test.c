@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a cluster of one node hands writes and compactions to its store. After its gate is
- * closed nothing enters, and a drain waits for what is inside. */
+/* Promise: a cluster of one node passes writes and compactions to its store. After its gate is
+ * closed, it admits no request, and a drain waits for the requests in flight. */
 /* Tier: tsan */
 #include <stdio.h>
 #include <string.h>
@@ -60,7 +60,7 @@ TEST(write_reaches_the_store)
 	assert_int_equal(missing->status, ARY_NOT_FOUND);
 }
 
-/* Whose write it is may propose it again as it is. */
+/* The owner of a write may propose it again unchanged. */
 TEST(write_can_be_proposed_again)
 {
 	struct ary_write *set = write_batch_add(batch, "k", "v");
@@ -76,7 +76,7 @@ TEST(write_can_be_proposed_again)
 	assert_int_equal(store_test_stats(&store).sets, 2);
 }
 
-TEST(refused_write_is_answered)
+TEST(invalid_write_completes_with_an_error)
 {
 	struct ary_write *set = write_batch_add(batch, "", "v");
 	ary_replica_propose(replica, set);
@@ -86,7 +86,7 @@ TEST(refused_write_is_answered)
 	assert_int_equal(ary_replica_drain(replica, 1000), ARY_OK);
 }
 
-TEST(closed_gate_answers_shutdown)
+TEST(write_after_the_gate_closes_fails_with_shutdown)
 {
 	ary_replica_close_gate(replica);
 	struct ary_write *set = write_batch_add(batch, "k", "v");
@@ -98,7 +98,7 @@ TEST(closed_gate_answers_shutdown)
 	assert_int_equal(ary_replica_drain(replica, 0), ARY_OK);
 }
 
-TEST(drain_waits_for_what_is_inside)
+TEST(drain_waits_for_writes_in_flight)
 {
 	hold_set(&hold, true);
 	ary_replica_propose(replica, write_batch_add(batch, "a", "1"));
@@ -147,7 +147,7 @@ static void begin_compaction(struct compaction *compaction, bool full)
 }
 
 /* It may go on for long, and the server has to end. */
-TEST(closing_the_gate_keeps_nobody_who_waits_for_a_compaction)
+TEST(closing_the_gate_releases_compaction_waiters)
 {
 	struct compaction compactions[2];
 
@@ -168,8 +168,8 @@ TEST(closing_the_gate_keeps_nobody_who_waits_for_a_compaction)
 	hold_set(&hold, false);
 }
 
-/* Who wants all of it joins no compaction that leaves some; the next one is for him. */
-TEST(full_compaction_follows_one_that_is_not)
+/* A request for a full compaction waits for the run after the partial one. */
+TEST(full_compaction_does_not_join_a_running_partial_one)
 {
 	struct compaction partial;
 	struct compaction full;
@@ -192,7 +192,7 @@ TEST(full_compaction_follows_one_that_is_not)
 	compaction_release(&full);
 }
 
-TEST(destroying_none_is_fine)
+TEST(destroy_accepts_null)
 {
 	ary_replica_destroy(NULL);
 }

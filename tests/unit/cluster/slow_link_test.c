@@ -170,7 +170,7 @@ TEST(the_control_channel_of_another_node_at_the_address_is_ignored)
 	assert_false(ping_counts(TERM));
 }
 
-TEST(the_data_channel_tells_the_time_only_without_pings)
+TEST(data_channel_timestamps_are_used_only_without_recent_pings)
 {
 	assert_int_equal(heartbeat(ARY_CHANNEL_DATA, TERM).time_ms, 1);
 	assert_int_equal(heartbeat(ARY_CHANNEL_CONTROL, TERM).time_ms, 1);
@@ -237,7 +237,7 @@ TEST(rounds_overlap_and_an_answer_serves_only_earlier_reads)
 	assert_int_equal(reads[2].status, ARY_OK);
 }
 
-TEST(progress_confirms_no_read)
+TEST(incoming_entries_do_not_replace_read_index_confirmation)
 {
 	struct ary_read read;
 

@@ -147,7 +147,7 @@ TEST(single_connection_stays_where_it_was_accepted)
 	}
 }
 
-TEST(no_more_than_there_is_room_for)
+TEST(accepting_stops_at_the_connection_limit)
 {
 	struct fixture *fixture = *state;
 
@@ -164,7 +164,7 @@ TEST(no_more_than_there_is_room_for)
 	assert_false(ary_acceptor_has_room(fixture->acceptor));
 }
 
-TEST(loop_is_woken_for_what_another_one_accepted)
+TEST(loop_is_woken_for_a_connection_that_another_loop_accepted)
 {
 	struct fixture *fixture = *state;
 	struct ary_poller sockets[2];
@@ -186,7 +186,7 @@ TEST(loop_is_woken_for_what_another_one_accepted)
 }
 
 /* The first loops run before the last ones. */
-TEST(loop_is_woken_for_what_came_before_it_began)
+TEST(loop_is_woken_for_connections_queued_before_its_start)
 {
 	struct fixture *fixture = *state;
 	struct ary_poller sockets;
@@ -216,7 +216,7 @@ TEST(connection_that_no_loop_took_is_closed)
 	}
 }
 
-TEST(without_memory_a_connection_takes_no_room)
+TEST(failed_allocation_leaks_no_connection_slot)
 {
 	struct fixture *fixture = *state;
 
@@ -231,7 +231,7 @@ TEST(without_memory_a_connection_takes_no_room)
 }
 
 /* With TLS, connections come from the thread in front, and the loops do not listen. */
-TEST_WITH(given_connections_are_spread_as_far_as_there_is_room, NULL, NULL)
+TEST_WITH(connections_from_the_tls_thread_are_spread_up_to_the_limit, NULL, NULL)
 {
 	struct ary_acceptor *acceptor = ary_acceptor_create(-1, 2, 4);
 	struct ary_poller sockets;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: of a body no more is kept than a chunk, none of it is lost between chunks, its limit
- * holds to the byte, and what is not wanted is read away up to a bound; all memory comes back. */
+/* Promise: at most one chunk of a body is buffered, and no byte is lost between chunks. The size
+ * limit is exact. An unwanted body is drained up to a bound. All memory is freed. */
 /* Tier: asan */
 #include <string.h>
 
@@ -101,7 +101,7 @@ TEST(body_of_unknown_length_comes_in_chunks_up_to_the_limit)
 	assert_int_equal(ary_budget_used(ary_api_flight_bytes(api)), CHUNK);
 }
 
-TEST(chunk_that_ends_the_body_is_not_delivered)
+TEST(last_chunk_stays_buffered_in_the_request)
 {
 	struct ary_bytes data = {bytes, CHUNK};
 
@@ -111,7 +111,7 @@ TEST(chunk_that_ends_the_body_is_not_delivered)
 }
 
 /* Half of the room is for what is announced; the other half for what has come. */
-TEST(room_is_looked_for_before_the_body)
+TEST(memory_budget_is_checked_before_the_body_is_read)
 {
 	struct ary_budget *chunks = ary_api_long_body_bytes(api);
 	struct ary_budget *flight = ary_api_flight_bytes(api);
@@ -135,7 +135,7 @@ TEST(room_is_looked_for_before_the_body)
 	ary_budget_give(chunks, FLIGHT_MAX / 2 - CHUNK);
 }
 
-TEST(what_is_not_wanted_is_read_away_up_to_a_bound)
+TEST(unwanted_body_is_drained_up_to_64_kib)
 {
 	assert_false(ary_body_is_short(&importer));
 	announce(70000);
@@ -150,7 +150,7 @@ TEST(what_is_not_wanted_is_read_away_up_to_a_bound)
 	assert_false(ary_body_drain(&importer, (struct ary_bytes){bytes, 1}, false));
 }
 
-TEST(behind_the_answer_more_is_read_away)
+TEST(body_is_drained_up_to_1_gib_after_the_response)
 {
 	const size_t gib = (size_t)1 << 30;
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a body's memory is counted to the byte, grows with what came in and not beyond what can
- * come, and what is refused leaves the body and the count as they were. */
+/* Promise: a body's memory is charged to the byte. It grows with the received bytes, and never
+ * beyond the body's maximum size. A refusal changes neither the body nor the budget. */
 /* Tier: asan */
 #include <string.h>
 
@@ -17,7 +17,7 @@ static struct ary_bytes some(size_t size)
 	return (struct ary_bytes){bytes, size};
 }
 
-TEST(count_is_the_memory)
+TEST(budget_is_charged_the_buffer_capacity)
 {
 	struct ary_budget flight;
 	struct ary_buf body = {0};
@@ -39,7 +39,7 @@ TEST(count_is_the_memory)
 	assert_int_equal(ary_budget_used(&flight), 0);
 }
 
-TEST(what_does_not_fit_is_refused)
+TEST(bytes_over_the_budget_are_refused)
 {
 	struct ary_budget flight;
 	struct ary_buf body = {0};
@@ -57,7 +57,7 @@ TEST(what_does_not_fit_is_refused)
 	assert_int_equal(ary_budget_used(&flight), 0);
 }
 
-TEST(memory_that_ran_out_is_not_counted)
+TEST(failed_allocation_is_not_charged)
 {
 	struct ary_budget flight;
 	struct ary_buf body = {0};
@@ -74,7 +74,7 @@ TEST(memory_that_ran_out_is_not_counted)
 	ary_body_memory_release(&body, &flight);
 }
 
-TEST(room_that_is_set_aside_counts_at_once)
+TEST(reservation_is_charged_at_once)
 {
 	struct ary_budget flight;
 	struct ary_buf body = {0};

@@ -272,7 +272,7 @@ TEST(a_value_in_memory_does_not_wait)
 	assert_int_equal(stats().reads, 2);
 }
 
-TEST(a_compaction_may_replace_the_log_meanwhile)
+TEST(cold_read_survives_a_compaction)
 {
 	put("PUT /keys/gone", "1");
 	put("PUT /keys/large", large_value());
@@ -319,7 +319,7 @@ TEST(damage_is_not_served)
 	assert_null(strstr(reply, "Mark"));
 }
 
-TEST(a_value_may_expire_meanwhile)
+TEST(value_that_expires_during_a_cold_read_gets_404)
 {
 	put("PUT /keys/a?ttl=1h", "value");
 	int fd = park("GET /keys/a", "");
@@ -328,7 +328,7 @@ TEST(a_value_may_expire_meanwhile)
 	finish(fd, 404, "");
 }
 
-TEST(a_wait_sees_a_change_during_its_read)
+TEST(long_poll_sees_a_write_during_its_cold_read)
 {
 	char headers[80];
 
@@ -354,7 +354,7 @@ static void allow(const char *prefix)
 	ary_api_set_tokens(service.api, tokens);
 }
 
-TEST(a_permission_may_be_withdrawn_meanwhile)
+TEST(permission_revoked_during_a_cold_read_is_enforced)
 {
 	put("PUT /keys/public", "open");
 	put("PUT /keys/private", "secret");
@@ -369,7 +369,7 @@ TEST(a_permission_may_be_withdrawn_meanwhile)
 }
 
 /* The teardown finds what would be left. */
-TEST(clients_may_leave_meanwhile)
+TEST(disconnect_during_a_cold_read_leaks_nothing)
 {
 	put("PUT /keys/large", large_value());
 	assert_int_equal(close(park("GET /keys/large", "")), 0);
@@ -455,7 +455,7 @@ TEST(a_half_closed_client_gets_its_value_after_a_long_wait)
 }
 
 /* No further value is read until the loop takes one. At a stop, none is read any more. */
-TEST(results_keep_their_slots)
+TEST(uncollected_results_block_further_cold_reads)
 {
 	enum { MANY = ARY_READ_SLOTS + 3 };
 	int fds[MANY];

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: exactly the connections whose time is over are shut down, each once, in whatever order
- * deadlines were set, changed and cleared; so are those that wait for bytes which nobody will send;
- * and the loop is told when the next one is due. */
+/* Promise: exactly the connections whose deadline has passed are shut down, each once, in whatever
+ * order deadlines were set, changed and cleared. So are connections that wait for a disconnected
+ * peer. The loop learns when the next deadline is due. */
 /* Tier: asan */
 #include <stdlib.h>
 #include <sys/socket.h>
@@ -66,7 +66,7 @@ static bool is_shut_down(const struct model *model)
 	return recv(model->far_end, &byte, 1, 0) == 0;
 }
 
-TEST(nothing_set_is_nothing_due)
+TEST(no_deadline_means_an_unlimited_wait)
 {
 	struct ary_deadlines deadlines;
 
@@ -75,7 +75,7 @@ TEST(nothing_set_is_nothing_due)
 	ary_deadlines_expire(&deadlines, 1000);
 }
 
-TEST(deadline_shuts_down_in_time)
+TEST(connection_is_shut_down_exactly_at_its_deadline)
 {
 	struct ary_deadlines deadlines;
 	struct model model;
@@ -134,7 +134,7 @@ static void expire(struct ary_deadlines *deadlines, struct model models[COUNT], 
 	}
 }
 
-TEST(any_order_is_as_the_model_says)
+TEST(random_deadline_operations_match_the_model)
 {
 	struct ary_deadlines deadlines;
 	struct model models[COUNT];
@@ -204,7 +204,7 @@ static void expect_dropped(enum ary_deadline_kind kind)
 	drop(&leaving);
 }
 
-TEST(peer_that_left_is_not_waited_for)
+TEST(disconnected_peer_is_dropped_before_its_deadline)
 {
 	expect_dropped(ARY_DEADLINE_HEADER);
 	expect_dropped(ARY_DEADLINE_BODY);
@@ -213,7 +213,7 @@ TEST(peer_that_left_is_not_waited_for)
 
 /* Who sent everything and ended its side waits for the reply; and a deadline that was set anew is
  * looked at anew. */
-TEST(peer_that_waits_for_a_reply_is_let_be)
+TEST(half_closed_peer_is_kept_while_it_awaits_a_response)
 {
 	struct ary_deadlines deadlines;
 	struct model model;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: an answer in the middle of a body is a whole one, says that the connection ends, and
- * ends it; one that cannot be sent is told, and its memory freed. */
+/* Promise: a response in the middle of a request body is complete, has Connection: close, and ends
+ * the connection. A failed send is reported, and frees the response. */
 /* Tier: asan */
 #include <string.h>
 #include <sys/socket.h>
@@ -42,7 +42,7 @@ static void send_answer(bool is_size_only, char text[TEXT_BYTES])
 	close(ends[1]);
 }
 
-TEST(answer_is_whole)
+TEST(early_response_is_complete_and_has_connection_close)
 {
 	char text[TEXT_BYTES];
 
@@ -62,7 +62,7 @@ TEST(answer_to_head_has_no_body)
 	assert_string_equal(strstr(text, "Content-Type"), "Content-Type: text/x\r\n\r\n");
 }
 
-TEST(answer_that_cannot_be_sent_is_told)
+TEST(send_to_a_closed_peer_fails_and_frees_the_response)
 {
 	struct ary_response response;
 	int ends[2];
@@ -75,7 +75,7 @@ TEST(answer_that_cannot_be_sent_is_told)
 	close(ends[0]);
 }
 
-TEST(memory_running_out_is_told)
+TEST(send_fails_when_out_of_memory)
 {
 	bool sent = false;
 	int ends[2];

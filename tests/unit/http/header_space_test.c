@@ -71,12 +71,12 @@ TEST(heads_at_their_limits_leave_room_for_metadata)
 	assert_true(left >= 2048 + 4096 + 64 * 16);
 }
 
-TEST(defaults_stay_on_the_heap)
+TEST(default_header_space_fits_the_heap_limit_of_the_library)
 {
 	assert_in_range(ary_header_space_total(&defaults), HEAP_BYTES_MAX - 1024, HEAP_BYTES_MAX);
 }
 
-TEST(reads_always_pass_at_first)
+TEST(reads_skip_the_header_space_check_for_writes)
 {
 	const enum ary_method methods[] = {ARY_GET, ARY_HEAD, ARY_OPTIONS};
 
@@ -87,7 +87,7 @@ TEST(reads_always_pass_at_first)
 	}
 }
 
-TEST(location_is_counted_encoded)
+TEST(space_for_location_assumes_a_percent_encoded_key)
 {
 	struct ary_call call = {.method = ARY_PUT, .key = {.size = 100}};
 	size_t bytes = 0;
@@ -100,7 +100,7 @@ TEST(location_is_counted_encoded)
 	assert_true(ary_header_space_fits_write(&call, bytes + 3));
 }
 
-TEST(head_of_a_response_is_measured)
+TEST(response_header_size_is_computed_exactly)
 {
 	struct ary_response response = {.status = 200};
 	size_t bytes = ARY_HEADER_SPACE_LIBRARY_BYTES;

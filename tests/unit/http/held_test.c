@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: while a write waits for its commit, its loop serves others; and a write is carried out,
- * and holds nothing afterwards, whether or not its client is there to hear of it. So it is with the
- * HTTP library that is there, and in the way that goes with any. */
+/* Promise: while a write waits for its commit, its event loop serves other requests. A write is
+ * applied and leaks nothing, even if its client has disconnected. This holds for the installed HTTP
+ * library, and in the fallback mode for unknown versions. */
 /* Tier: tsan */
 #include <stdio.h>
 #include <string.h>
@@ -229,7 +229,7 @@ TEST_TWICE(a_half_closed_client_learns_the_result_of_a_long_write)
 	turn(fixture);
 }
 
-TEST_TWICE(one_answer_follows_the_other)
+TEST_TWICE(pipelined_requests_are_answered_in_order)
 {
 	struct fixture *fixture = *state;
 	char reply[REPLY_BYTES];
@@ -245,7 +245,7 @@ TEST_TWICE(one_answer_follows_the_other)
 }
 
 /* Responses with bodies, one after the other, and a request head that comes in fragments. */
-TEST_TWICE(others_go_on_to_their_ends_while_a_write_waits)
+TEST_TWICE(pipelined_reads_complete_while_a_write_waits)
 {
 	struct fixture *fixture = *state;
 	char reply[REPLY_BYTES];

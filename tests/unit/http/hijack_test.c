@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a client of GET /changes gets its stream on its own connection, and the HTTP library has
- * no more part in it. If there is no descriptor or no memory for that, the client is told so. So it
- * is with the HTTP library that is there, and in the way that goes with any. */
+/* Promise: GET /changes streams on a connection that is hijacked from the HTTP library. If
+ * descriptors or memory run out, the client gets an error. This holds for the installed HTTP
+ * library, and in the fallback mode for unknown versions. */
 /* Tier: tsan */
 #include <stdio.h>
 #include <string.h>
@@ -104,7 +104,7 @@ static void check_streams(bool is_library_unknown)
 }
 
 /* Otherwise the client would hold a slot until its wait times out. */
-TEST(client_may_leave_while_it_waits)
+TEST(disconnect_during_a_long_poll_frees_its_slot)
 {
 	struct service service;
 	struct client client;
@@ -118,14 +118,14 @@ TEST(client_may_leave_while_it_waits)
 	service_stop(&service);
 }
 
-TEST(client_gets_its_stream)
+TEST(hijacked_connection_delivers_the_change_feed)
 {
 	check_streams(false);
 	check_streams(true);
 }
 
 /* The connection then serves the next request. */
-TEST(lack_of_descriptors_is_told)
+TEST(lack_of_descriptors_gives_503)
 {
 	struct rlimit before, none;
 	struct service service;
@@ -152,7 +152,7 @@ TEST(lack_of_descriptors_is_told)
 }
 
 /* Each try to get memory fails once. The client gets a stream, or an error, or the end. */
-TEST(lack_of_memory_leaves_nothing_behind)
+TEST(out_of_memory_leaks_nothing)
 {
 	struct service service;
 	struct client client;

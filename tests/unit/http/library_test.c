@@ -18,7 +18,7 @@ static const struct {
 	{"10.9.75", false, true},
 };
 
-TEST(versions_are_told_apart)
+TEST(version_decides_whether_the_library_is_tested_and_strict)
 {
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		struct ary_library library = ary_loop_library_of(rows[i].version);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a loop accepts what comes even if it never has time to wait, and one that cannot take
- * more connections lets them wait until it can. */
+/* Promise: an event loop accepts connections even if it is never idle. A full loop leaves new
+ * connections waiting until it has a free slot. */
 /* Tier: asan */
 #include <poll.h>
 #include <sys/resource.h>
@@ -69,7 +69,7 @@ static bool takes(struct fixture *fixture)
 	return fd >= 0;
 }
 
-TEST(loop_without_time_to_wait_accepts_all_the_same)
+TEST(busy_loop_still_accepts_connections)
 {
 	struct fixture *fixture = *state;
 	int client;
@@ -84,7 +84,7 @@ TEST(loop_without_time_to_wait_accepts_all_the_same)
 	ary_net_close(client);
 }
 
-TEST(without_room_nobody_is_let_in_until_one_has_left)
+TEST(full_listener_accepts_again_after_a_connection_closes)
 {
 	struct fixture *fixture = *state;
 	int clients[ROOM + 1];
@@ -107,7 +107,7 @@ TEST(without_room_nobody_is_let_in_until_one_has_left)
 }
 
 /* The second client comes because valgrind, which keeps such limits by itself, closes the first. */
-TEST(without_descriptors_it_tries_again_later)
+TEST(accept_is_retried_after_descriptors_run_out)
 {
 	struct fixture *fixture = *state;
 	struct rlimit limit;
@@ -134,7 +134,7 @@ TEST(without_descriptors_it_tries_again_later)
 	ary_net_close(clients[1]);
 }
 
-TEST(closed_entry_lets_nobody_in)
+TEST(closed_listener_accepts_nothing)
 {
 	struct fixture *fixture = *state;
 	int client = come(fixture);

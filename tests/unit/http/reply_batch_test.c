@@ -101,7 +101,7 @@ TEST(each_client_gets_its_own_value)
 		AWAIT(has_value(i));
 }
 
-TEST(a_client_may_half_close_meanwhile)
+TEST(half_closed_clients_get_their_batched_responses)
 {
 	for (int i = 0; i < CLIENTS; i++)
 		assert_int_equal(shutdown(fds[i], SHUT_WR), 0);
@@ -110,7 +110,7 @@ TEST(a_client_may_half_close_meanwhile)
 }
 
 /* The teardown closes the connections, and finds what would be left. */
-TEST(clients_may_leave_meanwhile)
+TEST(disconnect_before_a_batched_response_leaks_nothing)
 {
 	bool batches = ary_loop_library_of(MHD_get_version()).is_tested;
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: an answer is found by its own seq only, until another one takes its slot; there are no
- * more of them than the bytes given allow, and none is lost. */
+/* Promise: a cached response is found only by its own seq, until another one takes its slot. The
+ * cache stays within its size, and leaks no response. */
 /* Tier: asan */
 #include "http/reply_cache.h"
 #include "lib/test.h"
@@ -55,7 +55,7 @@ TEST(an_answer_is_found_by_its_seq)
 	assert_null(ary_reply_cache_find(&replies, 3, NOW_MS));
 }
 
-TEST(a_later_answer_takes_the_slot)
+TEST(colliding_response_evicts_the_earlier_one)
 {
 	struct MHD_Response *later = make();
 	struct ary_reply_cache replies = {0};
@@ -103,7 +103,7 @@ static unsigned answers_cached(uint64_t bytes_max)
 	return cached;
 }
 
-TEST(no_more_are_kept_than_fit)
+TEST(entry_count_is_bounded_by_the_cache_size)
 {
 	assert_int_equal(answers_cached(0), 0);
 	assert_int_equal(answers_cached(ARY_REPLY_CACHE_ENTRY_BYTES_MAX - 1), 0);
@@ -114,7 +114,7 @@ TEST(no_more_are_kept_than_fit)
 
 /* One without a Last-Modified is of no more use when the value has one, and the other way round
  * when the clock is set back. */
-TEST(an_answer_is_found_while_its_date_is_right)
+TEST(entry_misses_when_its_last_modified_header_is_outdated)
 {
 	struct ary_reply_cache_entry cached = {.seq = 1, .modified_ms = MODIFIED_MS};
 	struct ary_reply_cache replies = {0};
@@ -130,7 +130,7 @@ TEST(an_answer_is_found_while_its_date_is_right)
 	ary_reply_cache_release(&replies);
 }
 
-TEST(long_answers_do_not_fit)
+TEST(large_responses_are_not_cached)
 {
 	struct ary_reply_cache replies = {0};
 
@@ -143,7 +143,7 @@ TEST(long_answers_do_not_fit)
 	ary_reply_cache_release(&replies);
 }
 
-TEST(only_a_new_size_frees_the_replies)
+TEST(resize_frees_entries_only_if_the_slot_count_changes)
 {
 	struct ary_reply_cache replies = {0};
 

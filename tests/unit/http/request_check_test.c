@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a head that is in order passes with its framing read; each kind of doubt about where a
- * message ends, or whom it is for, is refused with the status that names it. */
+/* Promise: a valid request head is accepted, and its framing is parsed. A head with ambiguous
+ * framing or an ambiguous host is refused with the matching status. */
 /* Tier: asan */
 #include <string.h>
 
@@ -36,7 +36,7 @@ static unsigned check(const struct head *head, struct ary_request_framing *frami
 	return finding.status;
 }
 
-TEST(head_in_order_passes)
+TEST(valid_request_head_is_accepted)
 {
 	static const struct head heads[] = {
 		{"GET", "/", "HTTP/1.1", {"Host", "h"}},
@@ -56,7 +56,7 @@ TEST(head_in_order_passes)
 	}
 }
 
-TEST(framing_is_read)
+TEST(content_length_chunked_and_expect_are_parsed)
 {
 	static const struct head sized = {"PUT",
 					  "/",
@@ -87,7 +87,7 @@ TEST(framing_is_read)
 	assert_false(framing.expects_continue);
 }
 
-TEST(doubt_is_refused)
+TEST(malformed_or_ambiguous_head_is_refused_with_its_status)
 {
 	static const struct {
 		unsigned status;
@@ -156,7 +156,7 @@ TEST(doubt_is_refused)
 	}
 }
 
-TEST(nul_is_a_control_byte)
+TEST(nul_in_a_header_or_target_is_refused)
 {
 	struct ary_field fields[] = {
 		ary_field_of(ary_bytes_of("Host"), (struct ary_bytes){(const uint8_t *)"h\0i", 3}),

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: the request that was given back last is taken first, without anything of the request
- * that had it; of those that are free, only so many are kept. */
+/* Promise: the request pool returns the last freed request first, cleared of its earlier use. It
+ * keeps a bounded number of free requests. */
 /* Tier: asan */
 #include "http/request.h"
 #include "lib/test.h"
 
 enum { MANY = 200, FREE_MAX = 128 };
 
-TEST(the_last_one_comes_first_and_empty)
+TEST(pool_returns_the_last_freed_request_cleared)
 {
 	struct ary_request_pool requests = {0};
 	struct ary_http_request *first = ary_request_pool_get(&requests);
@@ -36,7 +36,7 @@ TEST(the_last_one_comes_first_and_empty)
 	assert_int_equal(requests.count, 0);
 }
 
-TEST(no_more_are_kept_than_are_of_use)
+TEST(pool_keeps_a_bounded_number_of_free_requests)
 {
 	struct ary_request_pool requests = {0};
 	struct ary_http_request *taken[MANY];

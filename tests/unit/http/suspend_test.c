@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a request that is held is answered as one that is suspended; it is suspended when that
- * takes long; a held one whose connection ends lives until its answer has come; and the loop waits
- * as long as it may, but not longer. */
+/* Promise: a held request gets its response like a suspended one, and is suspended if that takes
+ * long. If its connection ends, it lives until its result arrives. The loop sleeps as long as it
+ * may, but no longer. */
 /* Tier: asan */
 #include <stdio.h>
 #include <string.h>
@@ -163,7 +163,7 @@ static int teardown(void **state)
 
 EACH(setup, teardown);
 
-TEST(a_suspended_one_is_answered)
+TEST(suspended_request_gets_its_response)
 {
 	struct fixture *fixture = *state;
 
@@ -174,7 +174,7 @@ TEST(a_suspended_one_is_answered)
 	answer(fixture);
 }
 
-TEST(a_held_one_is_answered)
+TEST(held_request_gets_its_response)
 {
 	struct fixture *fixture = *state;
 
@@ -185,7 +185,7 @@ TEST(a_held_one_is_answered)
 	answer(fixture);
 }
 
-TEST(one_that_is_held_for_long_is_suspended)
+TEST(request_held_for_many_turns_is_suspended)
 {
 	struct fixture *fixture = *state;
 	unsigned turns = 0;
@@ -203,7 +203,7 @@ TEST(one_that_is_held_for_long_is_suspended)
 }
 
 /* The last turn and the answer come together. */
-TEST(the_answer_of_one_that_is_just_suspended_is_not_lost)
+TEST(wake_that_races_with_suspension_is_not_lost)
 {
 	struct fixture *fixture = *state;
 
@@ -225,7 +225,7 @@ static void end_connection(struct fixture *fixture)
 	assert_int_equal(fixture->completed, 1);
 }
 
-TEST(a_held_one_outlives_its_connection)
+TEST(held_request_outlives_its_connection)
 {
 	struct fixture *fixture = *state;
 
@@ -243,7 +243,7 @@ TEST(a_held_one_outlives_its_connection)
 }
 
 /* Its answer was there, but not sent. */
-TEST(one_whose_answer_has_come_ends_with_its_connection)
+TEST(ready_request_is_freed_with_its_connection)
 {
 	struct fixture *fixture = *state;
 
@@ -279,7 +279,7 @@ static void answer_is_sent_without_a_wait(struct fixture *fixture)
 	assert_in_range(runs, 1, ARY_WAITERS_RUNS);
 }
 
-TEST(the_loop_waits_where_all_are_held)
+TEST(loop_sleeps_when_all_requests_are_held)
 {
 	struct fixture *fixture = *state;
 	MHD_UNSIGNED_LONG_LONG library_ms = 1;

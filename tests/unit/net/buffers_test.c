@@ -38,7 +38,7 @@ static size_t fill(int fd)
 	return total;
 }
 
-TEST(sizes_follow_the_distance_and_the_cap)
+TEST(buffer_sizes_depend_on_round_trip_time_and_memory_limit)
 {
 	assert_int_equal(ary_buffers_fit(64 * KIB), 16 * KIB);
 	assert_in_range(ary_buffers_receive_bytes(100), 64 * KIB, 130 * KIB);
@@ -50,7 +50,7 @@ TEST(sizes_follow_the_distance_and_the_cap)
 	assert_int_equal(ary_buffers_fit(256 * KIB), 256 * KIB);
 }
 
-TEST(a_pair_holds_one_record)
+TEST(bounded_socket_pair_buffers_about_one_tls_record)
 {
 	int ends[2];
 

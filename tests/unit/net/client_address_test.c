@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: each client is known by its address, also one that comes through this program itself or
- * through a proxy on this host. Nobody else can say that he is somebody else. */
+/* Promise: each client's address is known, also behind the TLS terminator or a proxy on this host.
+ * No other client can spoof its address. */
 /* Tier: asan */
 #include <arpa/inet.h>
 #include <netinet/in.h>
@@ -55,7 +55,7 @@ static void expect(int fd, const char *forwarded, const char *wanted)
 	assert_string_equal(client, wanted);
 }
 
-TEST(address_is_that_of_the_socket)
+TEST(client_address_defaults_to_the_socket_peer)
 {
 	struct line line = connect_from("127.0.0.1", "127.0.0.9");
 
@@ -64,7 +64,7 @@ TEST(address_is_that_of_the_socket)
 	expect(-1, "", "");
 }
 
-TEST(proxy_on_this_host_names_its_client)
+TEST(forwarded_address_from_a_loopback_proxy_is_trusted)
 {
 	struct line line = connect_from("127.0.0.1", "127.0.0.1");
 
@@ -81,7 +81,7 @@ TEST(proxy_on_this_host_names_its_client)
 	hang_up(&line);
 }
 
-TEST(other_end_of_a_pair_stands_for_the_client)
+TEST(socket_pair_reports_the_attached_client_address)
 {
 	struct line line = connect_from("127.0.0.1", "127.0.0.9");
 	int first[2], second[2];
@@ -102,7 +102,7 @@ TEST(other_end_of_a_pair_stands_for_the_client)
 }
 
 /* Only the host itself has loopback addresses, so a stranger is made from a pair. */
-TEST(stranger_is_not_believed)
+TEST(forwarded_address_from_a_remote_peer_is_ignored)
 {
 	struct sockaddr_un name = {.sun_family = AF_UNIX,
 				   .sun_path = "\0"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a thread hears once of each socket that has room again, or whose peer has ended or gone,
- * and of a wake-up. What it wants to know of a socket it hears as long as that lasts. A socket can
- * change hands without an end for its peer. */
+/* Promise: the poller reports once that a socket is writable again, half-closed or closed, and
+ * reports a wake-up. Wanted events are level-triggered. A socket can be hijacked without an EOF for
+ * its peer. */
 /* Tier: asan */
 #include <string.h>
 #include <sys/socket.h>
@@ -74,7 +74,7 @@ TEST(each_event_is_reported_once)
 	ary_poller_release(&sockets);
 }
 
-TEST(what_is_wanted_is_reported_while_it_lasts)
+TEST(wanted_events_are_level_triggered)
 {
 	struct ary_poller sockets;
 	struct ary_poller_event event;
@@ -104,7 +104,7 @@ TEST(what_is_wanted_is_reported_while_it_lasts)
 }
 
 /* As http/hijack.c does it. */
-TEST(socket_changes_hands)
+TEST(replacing_a_duplicated_descriptor_keeps_the_connection_open)
 {
 	int ends[2];
 	int dead, own;

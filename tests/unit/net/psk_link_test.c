@@ -63,7 +63,7 @@ static void run_other(void *context)
 		other->code = GNUTLS_E_PUSH_ERROR;
 }
 
-TEST(a_link_goes_on_with_new_keys)
+TEST(link_survives_a_tls_key_update)
 {
 	struct other other = {.fd = -1};
 	struct ary_thread thread = {0};
@@ -131,7 +131,7 @@ static void expect_backlog_in_order(struct ary_link *link, struct other *other)
 	ary_net_close(other->fd);
 }
 
-TEST(a_full_socket_leaves_a_backlog)
+TEST(backlog_of_a_full_socket_is_sent_in_order)
 {
 	struct ary_link *link;
 	int fds[2];
@@ -143,7 +143,7 @@ TEST(a_full_socket_leaves_a_backlog)
 	expect_backlog_in_order(link, &(struct other){.fd = fds[0]});
 }
 
-TEST(a_full_socket_leaves_an_encrypted_backlog)
+TEST(encrypted_backlog_of_a_full_socket_is_sent_in_order)
 {
 	struct other other = {.fd = -1};
 	struct ary_thread thread = {0};
@@ -199,7 +199,7 @@ static void expect_broken(const char *begin, size_t size)
 	assert_null(strstr(err.text, "--peer-key"));
 }
 
-TEST(a_broken_connection_is_no_wrong_key)
+TEST(broken_connection_is_not_reported_as_a_wrong_key)
 {
 	/* A handshake record of 256 bytes. */
 	static const char begin[] = {0x16, 3, 1, 1, 0, 1, 0, 0, (char)0xfc, 3, 3};

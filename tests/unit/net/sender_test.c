@@ -65,7 +65,7 @@ static int queued_bytes(void)
 	return bytes;
 }
 
-TEST(a_steady_reader_with_a_small_window_stays)
+TEST(steady_reader_with_a_small_window_does_not_time_out)
 {
 	for (int i = 0; i < 6; i++) {
 		assert_true(send_after(TIMEOUT_MS, sizeof(buffer)));
@@ -79,7 +79,7 @@ TEST(a_steady_reader_with_a_small_window_stays)
 	}
 }
 
-TEST(a_peer_that_has_everything_stays_however_long_the_pause)
+TEST(idle_peer_that_acknowledged_everything_does_not_time_out)
 {
 	for (int i = 0; i < 3; i++) {
 		assert_true(send_after(10 * TIMEOUT_MS, 1));

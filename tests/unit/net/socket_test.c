@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: addresses mean one thing, and listening answers where. */
+/* Promise: addresses are parsed unambiguously, and a listener reports the address that it has
+ * bound. */
 /* Tier: asan */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -48,7 +49,7 @@ TEST(address_forms_are_parsed)
 	}
 }
 
-TEST(what_is_no_address_is_refused)
+TEST(malformed_address_is_refused)
 {
 	static const char *const texts[] = {
 		"",
@@ -98,7 +99,7 @@ TEST(what_is_no_address_is_refused)
 	}
 }
 
-TEST(loopback_is_told_from_the_rest)
+TEST(loopback_addresses_are_recognized)
 {
 	static const char *const near[] = {
 		"127.0.0.1", "127.255.255.254", "::1", "0:0:0:0:0:0:0:1", "localhost", "LocalHost",
@@ -158,7 +159,7 @@ static int accept_from(int fd)
 	return accepted;
 }
 
-TEST(chosen_port_is_answered_and_works)
+TEST(listen_on_port_0_returns_a_working_port)
 {
 	struct ary_address bound = {0};
 	int fd = listen_on("127.0.0.1", 0, &bound);
@@ -204,7 +205,7 @@ static bool has_ipv6(void)
 	return has;
 }
 
-TEST(ipv6_leaves_the_port_of_ipv4_alone)
+TEST(ipv6_listener_does_not_claim_the_ipv4_port)
 {
 	struct ary_address bound = {0};
 	struct ary_address other;
@@ -221,7 +222,7 @@ TEST(ipv6_leaves_the_port_of_ipv4_alone)
 	ary_net_close(v4);
 }
 
-TEST(all_addresses_are_those_of_ipv4_and_ipv6)
+TEST(wildcard_listener_accepts_ipv4_and_ipv6)
 {
 	struct sockaddr_in6 self = {.sin6_family = AF_INET6, .sin6_addr = IN6ADDR_LOOPBACK_INIT};
 	struct ary_address bound = {0};
@@ -263,7 +264,7 @@ TEST(taken_port_is_refused_by_name)
 	ary_net_close(fd);
 }
 
-TEST(port_is_free_again_at_once)
+TEST(port_in_time_wait_can_be_bound_again)
 {
 	struct ary_address bound;
 	int fd = listen_on("127.0.0.1", 0, &bound);
@@ -278,7 +279,7 @@ TEST(port_is_free_again_at_once)
 	ary_net_close(fd);
 }
 
-TEST(address_that_is_not_here_is_refused)
+TEST(listen_on_a_non_local_address_fails)
 {
 	/* From the range for documentation (RFC 5737), and on an interface that no host has. */
 	static const char *const hosts[] = {"192.0.2.1", "fe80::1%no/interface"};
@@ -311,7 +312,7 @@ TEST(shutdown_ends_both_directions)
 	ary_net_close(-1);
 }
 
-TEST(end_of_sending_leaves_the_other_direction)
+TEST(write_shutdown_still_allows_reading)
 {
 	int ends[2];
 	size_t sent;
@@ -332,7 +333,7 @@ TEST(end_of_sending_leaves_the_other_direction)
 }
 
 /* What was sent is there to be read before the end is. */
-TEST(end_of_a_peer_is_seen)
+TEST(eof_is_reported_after_pending_data_is_read)
 {
 	int ends[2];
 	char byte;
@@ -351,7 +352,7 @@ TEST(end_of_a_peer_is_seen)
 }
 
 /* The second client comes because valgrind, which keeps such limits by itself, closes the first. */
-TEST(accepting_takes_what_waits)
+TEST(accept_returns_a_pending_connection_as_a_nonblocking_socket)
 {
 	struct ary_address bound;
 	int fd = listen_on("127.0.0.1", 0, &bound);

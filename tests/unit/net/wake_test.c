@@ -74,7 +74,7 @@ TEST(giving_a_wake_keeps_errno)
 	ary_poller_release(&sockets);
 }
 
-TEST(readable_descriptor_ends_the_wait_and_is_told)
+TEST(readable_descriptor_ends_the_wait_and_is_reported)
 {
 	struct ary_poller sockets = begin();
 	struct ary_poller other = begin();

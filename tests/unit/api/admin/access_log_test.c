@@ -39,7 +39,7 @@ static void expect(struct api_fixture *fixture, const char *method, const char *
 	api_request_release(&request);
 }
 
-TEST(line_tells_of_the_request)
+TEST(line_has_the_id_method_target_and_status)
 {
 	assert_int_equal(api_put(*state, "/keys/a", "value"), 201);
 	expect(*state, "GET", "/keys/a", NULL,
@@ -52,7 +52,7 @@ TEST(line_tells_of_the_request)
 	       "id=x who=- method=GET target=\"/keys/a\" status=200");
 }
 
-TEST(what_could_be_a_secret_is_left_out)
+TEST(possible_secrets_are_not_logged)
 {
 	expect(*state, "GET", "/keys?prefix=a&token=secret", "x",
 	       "id=x who=- method=GET target=\"/keys?prefix=a\" status=400");

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: compaction and statistics answer JSON that says what is the case, and a compaction can
- * be waited for or only started. */
+/* Promise: /compact and /stats return accurate JSON. A compaction can be synchronous or
+ * asynchronous. */
 /* Tier: tsan */
 #include <jansson.h>
 #include <stdlib.h>
@@ -61,7 +61,7 @@ static void overwrite(struct api_fixture *fixture, unsigned times)
 		assert_int_equal(api_put(fixture, "/keys/k", "value"), i == 0 ? 201 : 204);
 }
 
-TEST(compaction_reports_what_it_did)
+TEST(compaction_returns_its_statistics)
 {
 	struct api_request request;
 	json_t *root;
@@ -86,7 +86,7 @@ TEST(compaction_reports_what_it_did)
 	assert_int_equal(api_send(*state, "GET", "/keys/k"), 200);
 }
 
-TEST(progress_tells_of_the_last_run)
+TEST(get_compact_reports_the_last_run)
 {
 	json_t *root = get_json(*state, "/compact");
 
@@ -101,7 +101,7 @@ TEST(progress_tells_of_the_last_run)
 	json_decref(root);
 }
 
-TEST(compaction_can_be_only_started)
+TEST(async_compaction_gets_202_with_a_location)
 {
 	struct api_request request;
 	json_t *root;
@@ -147,7 +147,7 @@ TEST(a_compaction_can_be_asked_about_by_its_number)
 }
 
 /* Small as it is, all of it pays; `full` changes nothing but what is asked for. */
-TEST(all_can_be_asked_for)
+TEST(full_parameter_of_compact_is_accepted_only_as_a_boolean)
 {
 	static const char *const yes[] = {"/compact?full", "/compact?full=1", "/compact?full=true",
 					  "/compact?full=false", "/compact?full=0"};
@@ -170,7 +170,7 @@ TEST(all_can_be_asked_for)
 	api_request_release(&request);
 }
 
-TEST(cancelling_nothing_says_so)
+TEST(cancel_without_a_running_compaction_reports_idle)
 {
 	struct api_request request;
 	json_t *root;
@@ -199,7 +199,7 @@ TEST(no_compaction_is_started_while_stopping)
 	api_request_release(&request);
 }
 
-TEST(stats_count_what_happened)
+TEST(stats_count_keys_reads_and_writes)
 {
 	json_t *root;
 

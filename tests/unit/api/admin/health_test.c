@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: live says only that the process answers; ready says whether requests are served, from
- * before the log is read until the server stops, and why not. */
+/* Promise: /livez says only that the process responds. /readyz says whether requests are served,
+ * and why not, from before the log replay until shutdown. */
 /* Tier: tsan */
 #include "lib/http/api_fixture.h"
 #include "lib/test.h"
@@ -35,7 +35,7 @@ TEST(live_is_ok_in_every_phase)
 	api_fixture_destroy(&fixture);
 }
 
-TEST(ready_tells_how_far_the_replay_is)
+TEST(readyz_reports_replay_progress)
 {
 	struct api_fixture fixture;
 

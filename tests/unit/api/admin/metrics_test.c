@@ -46,7 +46,7 @@ static void expect_line(struct api_fixture *fixture, const char *line)
 	free(text);
 }
 
-TEST(stats_follow_the_writes)
+TEST(metrics_count_writes_and_compactions)
 {
 	struct api_fixture *fixture = *state;
 
@@ -139,7 +139,7 @@ TEST(requests_of_all_threads_are_summed)
 }
 
 /* http refuses malformed requests before they are admitted. */
-TEST(refused_request_has_its_method)
+TEST(refused_request_is_labeled_with_its_method)
 {
 	struct api_fixture *fixture = *state;
 	struct ary_call call;
@@ -152,7 +152,7 @@ TEST(refused_request_has_its_method)
 	ary_api_release_call(&call);
 }
 
-TEST_WITH(it_answers_before_and_after_the_store_serves, NULL, NULL)
+TEST_WITH(metrics_are_served_during_startup_and_shutdown, NULL, NULL)
 {
 	struct api_fixture fixture;
 	char *text;
@@ -169,7 +169,7 @@ TEST_WITH(it_answers_before_and_after_the_store_serves, NULL, NULL)
 	api_fixture_destroy(&fixture);
 }
 
-TEST(process_is_described)
+TEST(process_metrics_are_plausible)
 {
 	const char *cpu = "\nprocess_cpu_seconds_total ";
 	double before = (double)clock() / CLOCKS_PER_SEC;

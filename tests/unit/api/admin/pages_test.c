@@ -61,7 +61,7 @@ static void expect_page(const struct api_request *request)
 	assert_false(body_has(request, "style="));
 }
 
-TEST(browsers_get_a_page_that_loads_but_its_style)
+TEST(browser_gets_html_that_loads_only_its_stylesheet)
 {
 	struct api_request request;
 
@@ -80,7 +80,7 @@ static void get(struct api_fixture *fixture, struct api_request *request, const 
 	assert_int_equal(api_request_send(fixture, request), 200);
 }
 
-TEST(files_are_those_built_in)
+TEST(static_routes_serve_the_embedded_files)
 {
 	static const struct {
 		const char *target;
@@ -154,7 +154,7 @@ static unsigned ask_when(struct api_fixture *fixture, const char *target, const 
 	return status;
 }
 
-TEST(a_file_that_the_client_has_is_not_sent_again)
+TEST(static_files_honor_etag_preconditions)
 {
 	static const char *const targets[] = {"/",	 "/openapi.json", "/openapi.yaml", "/docs",
 					      "/browse", "/style.css",	  "/aryavarth.js"};
@@ -178,7 +178,7 @@ TEST(a_file_that_the_client_has_is_not_sent_again)
 
 /* A page of any origin can import the module, and load it from the browser's copy. The fixture has
  * no --cors-origin. */
-TEST(all_pages_may_import_the_module)
+TEST(any_origin_may_import_the_javascript_module)
 {
 	struct api_request request;
 	char etag[64] = "\"1\"";
@@ -203,7 +203,7 @@ TEST(all_pages_may_import_the_module)
 	api_request_release(&request);
 }
 
-TEST(the_page_and_the_text_are_two_entities)
+TEST(html_and_text_have_different_etags)
 {
 	struct api_request text, page;
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a client reads out of an answer what the server wrote into it, and takes no harm from
- * answers that no server of ours gives. */
+/* Promise: a client parses each report as the server wrote it, and handles malformed reports
+ * safely. */
 /* Tier: tsan */
 #include <string.h>
 
@@ -39,7 +39,7 @@ static enum ary_status read_cluster(struct ary_bytes body, struct ary_cluster_st
 	return status;
 }
 
-TEST(every_problem_is_something_to_a_client)
+TEST(every_problem_maps_to_a_client_error_status)
 {
 	static const enum ary_status statuses[] = {
 		ARY_NOT_FOUND, ARY_INVALID,   ARY_TOO_LARGE, ARY_CONFLICT,
@@ -116,7 +116,7 @@ TEST(a_report_is_read_as_it_was_written)
 	api_fixture_destroy(&fixture);
 }
 
-TEST(a_report_tells_of_running_and_of_failing)
+TEST(running_and_failed_compaction_reports_are_parsed)
 {
 	struct ary_compaction_report report;
 
@@ -205,7 +205,7 @@ TEST(stats_are_read_as_they_were_written)
 	api_fixture_destroy(&fixture);
 }
 
-TEST(odd_stats_count_as_nothing)
+TEST(malformed_stats_are_refused_and_mistyped_fields_read_as_zero)
 {
 	static const char *const bodies[] = {"", "x", "[]", "17", "{", "{\"a\":1}{", "null"};
 	struct ary_stats stats;
@@ -283,7 +283,7 @@ TEST(a_page_is_read_as_it_was_written)
 		    9, ARY_OK, ary_bytes_of("k|"), "to-ken");
 }
 
-TEST(what_is_no_page_is_told)
+TEST(malformed_list_page_is_refused)
 {
 	static const char *const bodies[] = {
 		"",
@@ -367,7 +367,7 @@ TEST(a_cluster_is_read_as_it_was_written)
 	ary_response_release(&response);
 }
 
-TEST(what_is_no_cluster_is_refused)
+TEST(malformed_cluster_report_is_refused)
 {
 	static const char *const bodies[] = {
 		"",

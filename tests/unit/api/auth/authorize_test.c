@@ -46,7 +46,7 @@ static struct ary_tokens *tokens_of(const struct line *lines, size_t count)
 
 /* ---- The decision ---- */
 
-TEST_WITH(decision, NULL, NULL)
+TEST_WITH(access_is_decided_by_permission_scope_and_prefix, NULL, NULL)
 {
 	static const struct line lines[] = {
 		{"t", ARY_PERMISSION_WRITE, "in/"},
@@ -95,7 +95,7 @@ TEST_WITH(decision, NULL, NULL)
 }
 
 /* An action that declares no permissions is only for administrators of all keys. */
-TEST_WITH(nothing_is_open_by_mistake, NULL, NULL)
+TEST_WITH(route_without_a_declared_permission_requires_admin, NULL, NULL)
 {
 	const struct ary_action action = {.takes_body = false};
 
@@ -253,7 +253,7 @@ static void put_keys(struct api_fixture *fixture)
 	}
 }
 
-TEST(lists_show_only_what_is_allowed)
+TEST(list_shows_only_readable_keys)
 {
 	static const struct line sets[][3] = {
 		{{"t", ARY_PERMISSION_READ, "a/"},
@@ -275,7 +275,7 @@ TEST(lists_show_only_what_is_allowed)
 		check_lines(*state, sets[i], 3);
 }
 
-TEST(removal_takes_only_what_is_allowed)
+TEST(prefix_delete_removes_only_writable_keys)
 {
 	static const struct line lines[] = {
 		{"t", ARY_PERMISSION_WRITE, "a/b/"},
@@ -321,7 +321,7 @@ static unsigned ask_with(struct api_fixture *fixture, const char *authorization,
 	return status;
 }
 
-TEST(forms_of_a_token)
+TEST(bearer_and_basic_are_accepted_and_malformed_credentials_get_401)
 {
 	static const struct line lines[] = {
 		{"t:k", ARY_PERMISSION_READ, ""},
@@ -348,7 +348,7 @@ TEST(forms_of_a_token)
 	assert_int_equal(ask_with(fixture, "Bearer t:k", "Bearer t:k"), 401);
 }
 
-TEST(whoami_tells_what_a_token_allows)
+TEST(whoami_lists_the_permissions_of_a_token)
 {
 	static const struct line lines[] = {
 		{"t", ARY_PERMISSION_WRITE, "a b/"},
@@ -384,7 +384,7 @@ TEST(whoami_tells_what_a_token_allows)
 }
 
 /* The browser would open its box for a password over a page whose scripts or images get Basic. */
-TEST(only_typed_addresses_and_programs_are_asked_for_a_password)
+TEST(basic_challenge_goes_only_to_navigations_and_non_browsers)
 {
 	static const struct line lines[] = {{"t", ARY_PERMISSION_READ, ""}};
 	static const struct {
@@ -423,7 +423,7 @@ TEST(only_typed_addresses_and_programs_are_asked_for_a_password)
 }
 
 /* A browser adds the password of its user to a POST of any page. It never adds a Bearer token. */
-TEST_WITH(other_pages_cannot_use_the_password, NULL, NULL)
+TEST_WITH(cross_origin_post_with_basic_auth_gets_403, NULL, NULL)
 {
 	static const struct line lines[] = {{"t", ARY_PERMISSION_WRITE, ""}};
 	static const struct {
@@ -456,7 +456,7 @@ TEST_WITH(other_pages_cannot_use_the_password, NULL, NULL)
 	api_fixture_destroy(&fixture);
 }
 
-TEST(changes_without_a_token_ask_for_one)
+TEST(forbidden_changes_get_401_without_a_token_and_403_with_one)
 {
 	static const struct line lines[] = {
 		{NULL, ARY_PERMISSION_WRITE, "public/"},
@@ -494,7 +494,7 @@ static void take_permissions_away(void *context)
 	ary_api_set_tokens(fixture->api, tokens_of(NULL, 0));
 }
 
-TEST(change_counts_for_what_is_in_progress)
+TEST(token_reload_applies_to_a_request_in_progress)
 {
 	static const struct line lines[] = {{"t", ARY_PERMISSION_WRITE, ""}};
 	struct api_fixture *fixture = *state;
@@ -547,7 +547,7 @@ static void lose_permissions_later(void *context)
 }
 
 /* Removals of many keys take several steps. */
-TEST(removals_end_with_the_right)
+TEST(bulk_delete_stops_when_its_permission_is_revoked)
 {
 	enum { MANY = ARY_SCAN_KEYS_MAX + 300 };
 	static const struct line lines[] = {{"t", ARY_PERMISSION_WRITE, ""}};

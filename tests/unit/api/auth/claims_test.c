@@ -133,7 +133,7 @@ TEST(a_pointer_finds_a_nested_claim)
 		{"/o/id", "'o':{'id':'a'},'/o/id':'top'", "top/", ARY_CLAIM_USABLE},
 		{"/o/id", "'o':{'id':'a'},'/o/id':null", "", ARY_CLAIM_WRONG_TYPE},
 		{"/o/id", "'o':{'id':'a'},'/o/id':[]", "", ARY_CLAIM_EMPTY},
-		/* Other names are no paths. */
+		/* Other names are not paths. */
 		{"o.id", "'o':{'id':'a'}", "", ARY_CLAIM_MISSING},
 		{"o/id", "'o':{'id':'a'},'':{'id':'b'}", "", ARY_CLAIM_MISSING},
 	};
@@ -142,7 +142,7 @@ TEST(a_pointer_finds_a_nested_claim)
 		expect_row("", &rows[i]);
 }
 
-TEST(a_claim_without_prefix_has_a_reason)
+TEST(unusable_claim_is_reported_with_its_reason)
 {
 	static const struct row rows[] = {
 		{"n", "'n':''", "", ARY_CLAIM_EMPTY},
@@ -348,7 +348,7 @@ TEST(a_file_without_new_options_keeps_its_fingerprint)
 	ary_tokens_destroy(tokens);
 }
 
-TEST(memory_that_runs_out)
+TEST(verification_reports_out_of_memory)
 {
 	struct ary_tokens *tokens =
 		parse(ISSUER " numbers=true\napp write jwt {/o/id}/\napp read jwt {n}/\n");

@@ -143,7 +143,7 @@ static const char sendable[] =
 static const char preflight_vary[] =
 	"Origin, Access-Control-Request-Method, Access-Control-Request-Headers";
 
-TEST(preflight_tells_what_may_be_sent)
+TEST(preflight_lists_the_allowed_methods_and_headers)
 {
 	struct api_request request;
 
@@ -181,7 +181,7 @@ static void ask_for_headers(const char *headers, const char *more, char out[2048
 	api_fixture_destroy(&fixture);
 }
 
-TEST(whatever_is_asked_for_may_be_sent)
+TEST(preflight_allows_every_valid_requested_header)
 {
 	char always[2048], allowed[2048];
 
@@ -193,12 +193,12 @@ TEST(whatever_is_asked_for_may_be_sent)
 	expect_list(allowed, "aryavarth-meta-a, aryavarth-meta-b");
 	ask_for_headers("authorization,cache-control,traceparent,x-requested-with", NULL, allowed);
 	expect_list(allowed, "authorization, cache-control, traceparent, x-requested-with");
-	/* What is no name of a header is not repeated, nor what is allowed anyway. */
+	/* Invalid header names are not echoed, nor are names that are always allowed. */
 	ask_for_headers("a b, x-\xff, x-\", x:y, *(), (, IF-match, content-type", NULL, allowed);
 	assert_string_equal(allowed, always);
 }
 
-TEST(as_many_names_as_a_head_can_hold)
+TEST(preflight_echoes_at_most_512_bytes_of_header_names)
 {
 	char always[2048], allowed[2048], names[1000] = "";
 
@@ -213,7 +213,7 @@ TEST(as_many_names_as_a_head_can_hold)
 	assert_null(strstr(allowed, "meta-36"));
 }
 
-TEST(preflight_of_a_stranger_learns_nothing)
+TEST(preflight_of_a_foreign_origin_gets_no_cors_headers)
 {
 	struct api_request request;
 

@@ -150,7 +150,7 @@ TEST(the_key_decides_the_algorithm)
 	jwt_key_destroy(stranger);
 }
 
-TEST(each_check_is_named)
+TEST(refused_jwt_names_the_failed_check)
 {
 	static const struct {
 		const char *header, *claims, *reason;
@@ -381,7 +381,7 @@ static size_t count_teams(const struct ary_tokens *tokens, const char *value)
 	return count;
 }
 
-TEST(only_texts_give_prefixes)
+TEST(only_string_claims_give_prefixes)
 {
 	static const char *const nothing[] = {"\"\"", "[]",	   "7",		"null",
 					      "true", "[[\"a\"]]", "[\"a\",1]", "{\"a\":\"b\"}"};
@@ -517,7 +517,7 @@ TEST(a_reload_ends_only_the_grants_that_it_changes)
 	}
 }
 
-TEST(memory_that_runs_out)
+TEST(parsing_and_verification_report_out_of_memory)
 {
 	char *token = jwt_with(ANN ",\"groups\":[\"a\",\"b\"]");
 	bool has_failed = true;

@@ -134,7 +134,7 @@ static bool have_same_fingerprint(const char *a, const char *a_keys, const char 
 	return is_same;
 }
 
-TEST(a_fetched_set_counts_by_its_url)
+TEST(fingerprint_covers_the_url_of_a_fetched_set_and_not_its_keys)
 {
 	static const char none[] = "{\"keys\":[]}", url[] = "issuer a i u https://id.example/a\n";
 

@@ -97,7 +97,7 @@ TEST(requests_count_by_issuer_and_reason)
 		    "\"suspect\":5,\"suspect_in_a_row\":5}");
 }
 
-TEST(a_recheck_narrows_again_and_does_not_count)
+TEST(recheck_keeps_narrowed_permissions_and_is_not_counted)
 {
 	struct api_fixture *fixture = *state;
 	struct api_request request;
@@ -158,7 +158,7 @@ TEST(a_user_sees_only_its_own_quota)
 	expect_text(*state, "/whoami", "\"admin\":[]}");
 }
 
-TEST(a_new_name_replaces_only_the_least_recently_used)
+TEST(counters_of_a_new_issuer_evict_the_least_recently_used)
 {
 	struct api_fixture *fixture = *state;
 	char name[ARY_ISSUER_NAME_BYTES_MAX + 1];

@@ -48,7 +48,7 @@ static bool may(const struct ary_grant *grant, enum ary_permission permission, c
 	return ary_prefixes_contain(&grant->keys[permission], ary_bytes_of(key));
 }
 
-TEST(lines_add_up)
+TEST(permissions_of_several_lines_are_combined)
 {
 	struct ary_buf text = {0};
 	struct ary_tokens *tokens;
@@ -105,7 +105,7 @@ TEST(lines_end_with_lf_cr_or_both)
 	}
 }
 
-TEST(wrong_lines_are_refused_and_not_repeated)
+TEST(invalid_lines_are_refused_without_echoing_secrets)
 {
 	static const char *const lines[] = {
 		"SECRET",
@@ -226,7 +226,7 @@ static const char *fingerprint_of(const char *text, char out[2 * ARY_SHA256_BYTE
 }
 
 /* Shards of different releases compare their fingerprints. */
-TEST(fingerprint_is_as_released_unless_there_are_limits)
+TEST(fingerprint_matches_older_releases_unless_quotas_are_set)
 {
 	static const char released[] =
 		"issuer write " WEB " {sub}/\nx read " WEB " keys=1\nanyone get - jwt\n"
@@ -244,7 +244,7 @@ TEST(fingerprint_is_as_released_unless_there_are_limits)
 		first, fingerprint_of("a write " WEB " a\nanyone write - b keys=1\n", second));
 }
 
-TEST(memory_that_runs_out)
+TEST(parsing_reports_out_of_memory)
 {
 	struct ary_buf text = {0};
 	struct ary_tokens *tokens;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: POST /changes with an array makes all of its changes, or none and says which one is the
- * reason. What is mistyped is refused by its name. */
+/* Promise: POST /changes with an array is a transaction. It applies all of its changes, or applies
+ * none and names the change that failed. A mistyped field is refused by name. */
 /* Tier: tsan */
 #include <inttypes.h>
 #include <string.h>
@@ -49,7 +49,7 @@ static void expect_stored(struct api_fixture *fixture, const char *target, const
 	api_request_release(&request);
 }
 
-TEST(all_changes_are_made)
+TEST(transaction_applies_all_of_its_changes)
 {
 	struct api_fixture *fixture = *state;
 	struct api_request request;
@@ -78,7 +78,7 @@ TEST(all_changes_are_made)
 	api_request_release(&request);
 }
 
-TEST(values_have_all_that_a_put_gives_them)
+TEST(set_accepts_the_same_attributes_as_put)
 {
 	struct api_fixture *fixture = *state;
 	struct api_request request;
@@ -99,7 +99,7 @@ TEST(values_have_all_that_a_put_gives_them)
 	api_request_release(&request);
 }
 
-TEST(condition_that_fails_is_named)
+TEST(failed_precondition_names_its_index_and_key)
 {
 	struct api_fixture *fixture = *state;
 	char seq[32];
@@ -141,7 +141,7 @@ TEST(condition_may_be_an_entity_tag)
 	}
 }
 
-TEST(bad_changes_are_named)
+TEST(invalid_change_is_refused_with_the_reason)
 {
 	static const struct {
 		const char *body;
@@ -200,7 +200,7 @@ TEST(empty_array_changes_nothing)
 	api_request_release(&request);
 }
 
-TEST(conditions_for_the_request_are_refused)
+TEST(if_match_header_on_a_transaction_is_refused)
 {
 	struct api_request request;
 
@@ -212,7 +212,7 @@ TEST(conditions_for_the_request_are_refused)
 	api_request_release(&request);
 }
 
-TEST(durability_is_told)
+TEST(response_reports_the_effective_durability)
 {
 	struct api_request request;
 
@@ -225,7 +225,7 @@ TEST(durability_is_told)
 }
 
 /* Such an array is read in several steps. */
-TEST(limits_hold)
+TEST(limit_of_10000_changes_is_exact)
 {
 	struct api_fixture *fixture = *state;
 	struct ary_buf body = {0};

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: DELETE /keys removes what begins with a prefix, each key once however many ask, and
- * nothing else: not what somebody put meanwhile; and where it fails in the middle it says how far
- * it came. */
+/* Promise: DELETE /keys deletes exactly the keys with a prefix, each once even under concurrent
+ * requests. It spares keys that are written meanwhile. After a failure it reports the deleted
+ * count. */
 /* Tier: tsan */
 #include <jansson.h>
 #include <stdio.h>
@@ -62,7 +62,7 @@ static void expect_deleted(struct api_fixture *fixture, const char *target, uint
 	api_request_release(&request);
 }
 
-TEST(what_begins_with_the_prefix_is_removed)
+TEST(only_keys_with_the_prefix_are_deleted)
 {
 	struct api_fixture *fixture = *state;
 
@@ -111,7 +111,7 @@ TEST(removals_are_as_durable_as_was_asked)
 	assert_int_equal(api_send(fixture, "DELETE", "/keys?prefix=a&durability=often"), 400);
 }
 
-TEST(a_mistake_removes_nothing)
+TEST(invalid_request_deletes_nothing)
 {
 	static const struct {
 		const char *target;
@@ -176,7 +176,7 @@ static void change_two(void *context)
 
 /* A key that another client changes after the request began does not count as removed, and its new
  * value stays. */
-TEST(what_changes_meanwhile_is_left_alone)
+TEST(concurrently_written_key_is_not_deleted)
 {
 	struct api_fixture *fixture = *state;
 	struct change change = {.fixture = fixture};
@@ -193,7 +193,7 @@ TEST(what_changes_meanwhile_is_left_alone)
 	assert_int_equal(api_send(fixture, "GET", "/keys/a0001"), 200);
 }
 
-TEST(a_failure_in_the_middle_says_how_far_it_came)
+TEST(disk_failure_reports_the_deleted_count)
 {
 	struct api_fixture *fixture = *state;
 	struct api_request request;
@@ -218,7 +218,7 @@ static void close_gate(void *context)
 	ary_replica_close_gate(fixture->replica);
 }
 
-TEST(an_end_in_the_middle_is_told)
+TEST(shutdown_gives_503_with_the_deleted_count)
 {
 	struct api_fixture *fixture = *state;
 	struct api_request request;
@@ -235,7 +235,7 @@ TEST(an_end_in_the_middle_is_told)
 }
 
 /* The queue is smaller than a step. */
-TEST_WITH(a_full_queue_only_takes_longer, NULL, NULL)
+TEST_WITH(delete_completes_with_a_small_write_queue, NULL, NULL)
 {
 	struct api_fixture *fixture = ARY_NEW(struct api_fixture);
 
@@ -251,7 +251,7 @@ TEST_WITH(a_full_queue_only_takes_longer, NULL, NULL)
 }
 
 /* Whenever memory runs out, that is the answer; the same request again does what is left. */
-TEST(what_had_no_memory_can_be_asked_again)
+TEST(retry_completes_a_delete_that_ran_out_of_memory)
 {
 	struct api_fixture *fixture = *state;
 	unsigned refused = 0;
@@ -297,7 +297,7 @@ static void remove_all(void *context)
 	api_request_release(&request);
 }
 
-TEST(several_at_once_remove_each_key_once)
+TEST(concurrent_deletes_count_each_key_once)
 {
 	struct api_fixture *fixture = *state;
 	struct remover removers[4] = {{.deleted = 0}};

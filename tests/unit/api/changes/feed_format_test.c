@@ -36,7 +36,7 @@ static struct ary_record set_of(const char *value)
 				   .value = ary_bytes_of(value)};
 }
 
-TEST(marks_are_lines_of_the_log)
+TEST(mark_lines_have_valid_checksums)
 {
 	struct ary_buf text = {0};
 	struct ary_feed_mark mark = {.time_ms = TIME_MS};
@@ -80,7 +80,7 @@ TEST(events_have_an_id_and_the_line)
 	ary_buf_release(&event);
 }
 
-TEST(who_wrote_is_only_for_those_who_may_know)
+TEST(writer_name_is_included_only_if_permitted)
 {
 	struct ary_record record = set_of("v");
 	struct ary_buf line = {0}, text = {0};

@@ -31,7 +31,7 @@ static struct ary_changes ask(struct api_fixture *fixture, const char *target, c
 	return changes;
 }
 
-TEST(parameters_say_what_is_wanted)
+TEST(feed_parameters_and_prefer_wait_are_parsed)
 {
 	struct api_fixture *fixture = *state;
 	struct ary_changes changes = ask(fixture, "/changes", NULL, NULL);
@@ -54,7 +54,7 @@ TEST(parameters_say_what_is_wanted)
 	assert_int_equal(ask(fixture, "/changes", "Prefer", "wait=soon").wait_ms, 0);
 }
 
-TEST(browser_is_understood)
+TEST(event_stream_accept_and_last_event_id_are_parsed)
 {
 	struct api_fixture *fixture = *state;
 	struct ary_changes changes = ask(fixture, "/changes", "Accept", EVENTS);
@@ -95,7 +95,7 @@ static void expect_browser_retries(struct api_fixture *fixture, const char *slug
 	api_request_release(&request);
 }
 
-TEST(browser_is_told_to_come_back)
+TEST(unavailable_server_tells_an_event_source_to_retry)
 {
 	struct api_fixture fixture;
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a point in time can be named by a time ago, by a time of RFC 3339, and by a revision.
- * What is none of these, or is in the future, is refused. ARYAVARTH_SEED repeats a run. */
+/* Promise: a point in time is a duration ago, an RFC 3339 time or a revision. Other text, and a
+ * time in the future, is refused. ARYAVARTH_SEED repeats a run. */
 /* Tier: asan */
 
 #include <stdio.h>
@@ -61,7 +61,7 @@ TEST(points_in_time_are_parsed)
 	}
 }
 
-TEST(others_are_refused)
+TEST(malformed_or_future_points_in_time_are_refused)
 {
 	static const char *const texts[] = {
 		"",

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a JWK set keeps exactly the keys that are safe for a supported algorithm, and says why
- * it skips each other key. What is no JWK set is refused, and no message repeats a secret. */
+ * it skips each other key. A malformed JWK set is refused, and no message repeats a secret. */
 /* Tier: asan */
 #include <stdio.h>
 #include <string.h>
@@ -179,7 +179,7 @@ TEST(ed25519_keys_of_small_order_are_skipped)
 	}
 }
 
-TEST(other_texts_are_refused_and_not_repeated)
+TEST(malformed_set_is_refused_without_echoing_secrets)
 {
 	static const char *const texts[] = {
 		"",

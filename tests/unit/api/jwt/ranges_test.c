@@ -119,7 +119,7 @@ TEST(the_segments_have_a_fixed_order)
 	ary_ranges_release(&none);
 }
 
-TEST(memory_that_runs_out)
+TEST(shorten_and_expand_report_out_of_memory)
 {
 	char *token = jwt_with(CLAIMS);
 	bool has_failed = true;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: browsers may play a stored film or sound, also a part of it; nothing that they could
- * take for a page may act on this origin. */
+/* Promise: browsers may play stored video and audio, also a range of it. No value that they could
+ * render as a page may act on this origin. */
 /* Tier: tsan */
 #include "lib/http/api_fixture.h"
 #include "lib/test.h"
@@ -27,7 +27,7 @@ static void expect_policy(struct api_fixture *fixture, const char *type, const c
 	}
 }
 
-TEST(only_films_and_sounds_are_of_this_origin)
+TEST(sandbox_allows_same_origin_only_for_video_and_audio)
 {
 	static const char *const played[] = {"video/mp4", "Video/WebM; codecs=\"vp8\"",
 					     "audio/mpeg", "audio/x-wav ; a=b", "application/ogg"};

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: POST /keys stores a value under a key that nobody has, and says which; keys are in the
- * order of time, whatever the clock does; all else is as for a PUT. */
+/* Promise: POST /keys stores a value under a new, unused key, and returns that key. Generated keys
+ * ascend, whatever the clock does. Everything else works as for a PUT. */
 /* Tier: tsan */
 #include <ctype.h>
 #include <stdio.h>
@@ -50,7 +50,7 @@ static void expect_uuid(const char *text)
 	}
 }
 
-TEST(the_value_is_found_where_the_answer_says)
+TEST(post_stores_the_value_at_the_returned_location)
 {
 	struct api_fixture *fixture = *state;
 	char location[LOCATION_BYTES];
@@ -71,7 +71,7 @@ TEST(the_value_is_found_where_the_answer_says)
 	expect_uuid(location + 9);
 }
 
-TEST(keys_rise_whatever_the_clock_does)
+TEST(generated_keys_ascend_despite_clock_steps)
 {
 	struct api_fixture *fixture = *state;
 	char before[LOCATION_BYTES] = "";
@@ -92,7 +92,7 @@ TEST(keys_rise_whatever_the_clock_does)
 	fault_env_reset(fixture->faults);
 }
 
-TEST(a_new_key_may_have_an_end)
+TEST(post_accepts_a_ttl)
 {
 	struct api_fixture *fixture = *state;
 	char location[LOCATION_BYTES];
@@ -124,7 +124,7 @@ static const struct {
 	{"/keys", "Content-Range", "bytes 0-1/2", 400, "content-range"},
 };
 
-TEST(what_cannot_be_a_key_is_refused)
+TEST(invalid_post_stores_nothing)
 {
 	struct api_fixture *fixture = *state;
 	struct ary_stats stats;
@@ -144,7 +144,7 @@ TEST(what_cannot_be_a_key_is_refused)
 	assert_int_equal(stats.keys, 0);
 }
 
-TEST(no_chance_is_no_key)
+TEST(failed_random_source_gives_500)
 {
 	struct api_fixture *fixture = *state;
 	char location[LOCATION_BYTES];
@@ -179,7 +179,7 @@ static void take_first_key(void *context)
 }
 
 /* Somebody takes the key between its choice and the write: another one is chosen. */
-TEST(a_key_that_somebody_has_is_not_taken)
+TEST(colliding_generated_key_is_replaced_by_a_new_one)
 {
 	struct api_fixture *fixture = *state;
 	struct thief thief = {.fixture = fixture};

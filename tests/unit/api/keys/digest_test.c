@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a value whose digest is not what the client says is not stored, and who asks for a
- * digest of what is read gets the right one (RFC 9530). */
+/* Promise: a value that does not match the client's digest is not stored. A read that requests a
+ * digest gets the right one (RFC 9530). */
 /* Tier: tsan */
 #include <stdlib.h>
 #include <string.h>
@@ -89,7 +89,7 @@ static void put_hello(struct api_fixture *fixture, size_t i, struct api_request 
 	(void)api_request_send(fixture, put);
 }
 
-TEST(only_what_was_meant_is_stored)
+TEST(put_with_a_wrong_or_malformed_digest_stores_nothing)
 {
 	for (size_t i = 0; i < sizeof(puts_of_hello) / sizeof(puts_of_hello[0]); i++) {
 		const char *problem = puts_of_hello[i].problem;
@@ -109,7 +109,7 @@ TEST(only_what_was_meant_is_stored)
 	}
 }
 
-TEST(an_empty_value_has_a_digest)
+TEST(digest_of_an_empty_value_is_accepted)
 {
 	struct api_request put;
 
@@ -171,7 +171,7 @@ static bool is_same(const char *a, const char *b)
 	return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
 }
 
-TEST(who_asks_gets_the_digest)
+TEST(read_returns_the_requested_digest)
 {
 	assert_int_equal(api_put(*state, "/keys/k", "hello"), 201);
 	for (size_t i = 0; i < sizeof(reads) / sizeof(reads[0]); i++) {
@@ -192,7 +192,7 @@ TEST(who_asks_gets_the_digest)
 	}
 }
 
-TEST(memory_running_out_is_answered)
+TEST(put_with_a_digest_gets_503_when_out_of_memory)
 {
 	unsigned status = 503;
 

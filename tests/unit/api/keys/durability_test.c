@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a write is as durable as its request asks, by parameter or by header, and the answer
- * says what it got; what is not understood stores nothing. */
+/* Promise: a write is as durable as its parameter or header requests, and the response reports the
+ * effective durability. An invalid durability stores nothing. */
 /* Tier: tsan */
 #include <string.h>
 
@@ -62,7 +62,7 @@ static void expect_all(enum ary_durability durability, const struct row *rows, s
 	api_fixture_destroy(&fixture);
 }
 
-TEST(more_than_the_server_gives_is_given)
+TEST(request_can_raise_durability_above_the_default)
 {
 	static const struct row rows[] = {
 		{"PUT", "/keys/k", NULL, NULL, 0},
@@ -81,7 +81,7 @@ TEST(more_than_the_server_gives_is_given)
 	expect_all(ARY_DURABILITY_NEVER, rows, sizeof(rows) / sizeof(rows[0]));
 }
 
-TEST(no_less_than_the_server_gives_is_given)
+TEST(request_cannot_lower_durability_below_the_default)
 {
 	static const struct row rows[] = {
 		{"PUT", "/keys/k?durability=never", NULL, "always", 1},
@@ -92,7 +92,7 @@ TEST(no_less_than_the_server_gives_is_given)
 	expect_all(ARY_DURABILITY_ALWAYS, rows, sizeof(rows) / sizeof(rows[0]));
 }
 
-TEST(what_is_not_understood_stores_nothing)
+TEST(invalid_durability_is_refused_and_changes_nothing)
 {
 	static const struct row rows[] = {
 		{"PUT", "/keys/new?durability=", NULL, NULL, 0},
@@ -141,7 +141,7 @@ TEST(two_headers_must_agree)
 }
 
 /* Nothing was stored, so nothing is durable; and reading asks for no such thing. */
-TEST(only_what_was_stored_is_told)
+TEST(only_successful_writes_report_durability)
 {
 	struct api_fixture fixture;
 	struct api_request request;

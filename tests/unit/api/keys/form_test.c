@@ -73,7 +73,7 @@ static void expect_file(struct api_fixture *fixture, const char *target, const c
 	api_request_release(&get);
 }
 
-TEST(file_of_every_size_is_the_value)
+TEST(form_file_of_any_size_is_stored_as_the_value)
 {
 	for (size_t size = 0; size < 800; size += size % PART == 1 ? PART - 2 : 1) {
 		struct ary_buf form = make_form(FILE_HEAD PNG, size, "\r\n--b--\r\n");
@@ -108,7 +108,7 @@ TEST(long_fields_are_ignored)
 	ary_buf_release(&form);
 }
 
-TEST(digest_is_that_of_the_file)
+TEST(digest_is_checked_against_the_file_and_not_the_form)
 {
 	uint8_t digest[ARY_SHA256_BYTES], text[64] = {0};
 	char field[80];
@@ -130,7 +130,7 @@ TEST(digest_is_that_of_the_file)
 	}
 }
 
-TEST(other_forms_store_nothing)
+TEST(form_without_exactly_one_complete_file_stores_nothing)
 {
 	static const struct {
 		const char *before;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a value that is put with a form's Content-Type, as curl does it by itself, is text where
- * all its bytes are, and bytes otherwise; every answer says the same of it. */
+/* Promise: a value that is put with curl's default form Content-Type is stored as text if all its
+ * bytes are text, and as binary otherwise. Every response reports the same type. */
 /* Tier: tsan */
 #include <string.h>
 
@@ -97,7 +97,7 @@ static const struct {
 	{FORM "2", NULL, VALUE("hello"), FORM "2"},
 };
 
-TEST(a_forms_type_counts_as_none)
+TEST(form_content_type_is_replaced_by_a_detected_type)
 {
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		struct api_request put;
@@ -108,7 +108,7 @@ TEST(a_forms_type_counts_as_none)
 	}
 }
 
-TEST(all_answers_say_the_same)
+TEST(put_post_and_list_report_the_detected_type)
 {
 	struct api_request put, post;
 	const struct ary_bytes *said = &put.call.response.body;
@@ -128,7 +128,7 @@ TEST(all_answers_say_the_same)
 
 /* The text is shifted by one letter at a time, so that each character is split at the end of a
  * chunk. */
-TEST(all_chunks_are_looked_at)
+TEST(type_detection_inspects_every_chunk)
 {
 	uint8_t bytes[3 * CHUNK + 2];
 

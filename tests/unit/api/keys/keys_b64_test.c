@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: /keys-b64/ has the same keys as /keys/, any of them, in every method; and an answer that
- * was asked for by another path than the key's own says which that is. */
+/* Promise: /keys-b64/ addresses the same keys as /keys/, with every method. A response for a
+ * non-canonical path names the canonical one. */
 /* Tier: tsan */
 #include <stdio.h>
 #include <stdlib.h>
@@ -66,7 +66,7 @@ TEST(dot_segments_need_base64)
 	expect(fixture, "GET", "/keys/a/../b", 400, "Content-Location", NULL);
 }
 
-TEST(every_path_is_of_the_same_key)
+TEST(plain_and_base64_paths_address_the_same_key)
 {
 	struct api_fixture *fixture = *state;
 
@@ -88,7 +88,7 @@ TEST(every_path_is_of_the_same_key)
 	}
 }
 
-TEST(padding_may_be_there)
+TEST(correct_base64_padding_is_accepted)
 {
 	struct api_fixture *fixture = *state;
 
@@ -146,7 +146,7 @@ static bool find_cached(struct ary_call *call, uint64_t seq, uint64_t now_ms)
 }
 
 /* An answer that http has kept names no other path, so it is for the key's own path only. */
-TEST(kept_answers_are_for_the_own_path)
+TEST(only_the_canonical_path_uses_the_reply_cache)
 {
 	struct api_fixture *fixture = *state;
 

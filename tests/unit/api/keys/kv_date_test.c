@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: dates are conditions as RFC 9110 section 13.2.2 orders them, for reads and for writes; a
- * write that depends on one holds it against the value that it replaces, whoever else writes. */
+/* Promise: date preconditions of reads and writes have the precedence of RFC 9110 section 13.2.2. A
+ * write checks its date against the value that it replaces, even in a race. */
 /* Tier: tsan */
 #include <stdio.h>
 #include <stdlib.h>
@@ -119,7 +119,7 @@ static void expect_row(struct api_fixture *fixture, const char *method, size_t i
 	api_request_release(&request);
 }
 
-TEST(dates_and_tags_are_judged_in_their_order)
+TEST(date_and_etag_preconditions_follow_rfc_9110_precedence)
 {
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		expect_row(*state, "GET", i, rows[i].read);
@@ -129,7 +129,7 @@ TEST(dates_and_tags_are_judged_in_their_order)
 	}
 }
 
-TEST(what_is_not_modified_is_told_which_one_it_is)
+TEST(not_modified_response_has_the_validators)
 {
 	static const struct row row = {{{"If-Modified-Since", AFTER}}, 304, 0};
 	struct api_fixture *fixture = *state;
@@ -151,7 +151,7 @@ TEST(what_is_not_modified_is_told_which_one_it_is)
 }
 
 /* A client that has read the first one knows only the Date of that reply. */
-TEST(two_values_of_one_second_are_not_mistaken)
+TEST(date_precondition_detects_a_second_write_in_the_same_second)
 {
 	struct api_fixture *fixture = *state;
 	struct api_request request;
@@ -183,7 +183,7 @@ static unsigned send_dated(struct api_fixture *fixture, const char *method, cons
 }
 
 /* RFC 9110 section 13.1.4: without a modification date the field does not count. */
-TEST(a_missing_key_has_no_date)
+TEST(date_precondition_is_ignored_for_a_missing_key)
 {
 	assert_int_equal(send_dated(*state, "GET", BEFORE), 404);
 	assert_int_equal(send_dated(*state, "DELETE", BEFORE), 404);
@@ -245,7 +245,7 @@ static void expect_text(struct api_fixture *fixture, const char *value)
 	api_request_release(&get);
 }
 
-TEST(a_value_that_came_in_between_is_not_lost)
+TEST(dated_put_gets_412_after_a_racing_write)
 {
 	struct rival rival = {.fixture = *state, .method = "PUT", .wall_ms = LATER_MS, .left = 1};
 	char etag[ETAG_BYTES];
@@ -256,7 +256,7 @@ TEST(a_value_that_came_in_between_is_not_lost)
 	expect_text(*state, "rival");
 }
 
-TEST(a_value_that_came_in_between_is_not_removed)
+TEST(dated_delete_gets_412_after_a_racing_write)
 {
 	struct rival rival = {.fixture = *state, .method = "PUT", .wall_ms = LATER_MS, .left = 1};
 	char etag[ETAG_BYTES];
@@ -267,7 +267,7 @@ TEST(a_value_that_came_in_between_is_not_removed)
 	expect_text(*state, "rival");
 }
 
-TEST(a_date_is_held_against_what_came_in_between)
+TEST(date_precondition_is_rechecked_after_a_race)
 {
 	struct rival rival = {.fixture = *state, .method = "PUT", .wall_ms = LATER_MS, .left = 3};
 	char etag[ETAG_BYTES];
@@ -281,7 +281,7 @@ TEST(a_date_is_held_against_what_came_in_between)
 	assert_int_equal(api_send(*state, "GET", "/keys/k"), 404);
 }
 
-TEST(a_value_that_went_in_between_is_written_anew)
+TEST(dated_put_recreates_a_key_after_a_racing_delete)
 {
 	struct rival rival = {.fixture = *state,
 			      .method = "DELETE",
@@ -296,7 +296,7 @@ TEST(a_value_that_went_in_between_is_written_anew)
 	assert_int_equal(race(&rival, "DELETE", FUTURE), 404);
 }
 
-TEST(a_value_that_appeared_in_between_has_a_date)
+TEST(dated_put_gets_412_after_a_racing_create)
 {
 	struct rival rival = {.fixture = *state, .method = "PUT", .wall_ms = LATER_MS, .left = 1};
 
@@ -304,8 +304,8 @@ TEST(a_value_that_appeared_in_between_has_a_date)
 	expect_text(*state, "rival");
 }
 
-/* Who is outrun again and again is told so in the end. */
-TEST(an_endless_race_ends)
+/* The number of retries is bounded. */
+TEST(dated_put_gets_412_after_16_lost_races)
 {
 	struct rival rival = {.fixture = *state, .method = "PUT", .wall_ms = LATER_MS, .left = 99};
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a key is a resource as HTTP knows it: what is put comes back byte for byte with its
- * type, entity tags tell versions apart, preconditions are honoured, and a miss is a miss. */
+/* Promise: a key is an HTTP resource. A value round-trips byte for byte with its type, ETags
+ * distinguish versions, preconditions are honoured, and a missing key gets 404. */
 /* Tier: tsan */
 #include <stdio.h>
 #include <stdlib.h>
@@ -105,7 +105,7 @@ TEST(keys_that_differ_do_not_collide)
 	}
 }
 
-TEST(one_key_has_many_spellings)
+TEST(different_percent_encodings_address_the_same_key)
 {
 	assert_int_equal(api_put(*state, "/keys/a%2Fb%41", "v"), 201);
 	assert_int_equal(api_put(*state, "/keys/a/bA", "v"), 204);
@@ -163,7 +163,7 @@ static void expect_modified(struct api_fixture *fixture, uint64_t now_ms, const 
 }
 
 /* Written at 08:49:37, and read until an hour later, also by a clock that was set back. */
-TEST(last_modified_comes_when_the_second_is_over)
+TEST(last_modified_is_sent_only_after_the_second_of_the_write)
 {
 	const uint64_t second_ms = UINT64_C(784111777000);
 	struct api_fixture *fixture = *state;
@@ -177,7 +177,7 @@ TEST(last_modified_comes_when_the_second_is_over)
 	expect_modified(fixture, second_ms - 3600000, "");
 }
 
-TEST(value_without_type_is_a_stream_of_bytes)
+TEST(value_without_a_type_is_served_as_octet_stream)
 {
 	struct api_request get;
 
@@ -188,7 +188,7 @@ TEST(value_without_type_is_a_stream_of_bytes)
 	api_request_release(&get);
 }
 
-TEST(head_is_get_without_its_body_sent)
+TEST(head_returns_the_headers_of_get)
 {
 	struct api_request get, head;
 
@@ -230,7 +230,7 @@ TEST(partial_puts_are_refused)
 	api_request_release(&put);
 }
 
-TEST(reads_keep_conditions)
+TEST(reads_honor_etag_preconditions)
 {
 	struct api_request get;
 	char etag[ETAG_BYTES], weak[ETAG_BYTES + 2];
@@ -256,7 +256,7 @@ TEST(reads_keep_conditions)
 }
 
 /* RFC 9110 section 13.2.2: If-Match goes first. */
-TEST(if_match_goes_before_if_none_match)
+TEST(if_match_takes_precedence_over_if_none_match)
 {
 	struct api_request get;
 	char etag[ETAG_BYTES];
@@ -270,7 +270,7 @@ TEST(if_match_goes_before_if_none_match)
 	api_request_release(&get);
 }
 
-TEST(writes_keep_conditions)
+TEST(writes_honor_etag_preconditions)
 {
 	char first[ETAG_BYTES], second[ETAG_BYTES];
 
@@ -292,7 +292,7 @@ TEST(writes_keep_conditions)
 }
 
 /* So that the client knows whether to read the value again. */
-TEST(a_refused_write_says_what_the_key_has)
+TEST(failed_precondition_reports_the_current_etag)
 {
 	char etag[ETAG_BYTES], quoted[2 * ETAG_BYTES];
 	const char *expected[] = {"\"detail\":\"the key has no value\"", quoted};
@@ -313,7 +313,7 @@ TEST(a_refused_write_says_what_the_key_has)
 }
 
 /* Read-modify-write, with the ETag as a proxy may have changed it. */
-TEST(a_tag_changed_by_a_proxy_is_still_that_of_the_value)
+TEST(etag_changed_by_a_proxy_still_matches)
 {
 	static const char *const forms[] = {
 		"W/\"%s\"",    "\"%s-gzip\"", "\"%s--gzip\"",  "\"%s-br\"",
@@ -334,7 +334,7 @@ TEST(a_tag_changed_by_a_proxy_is_still_that_of_the_value)
 	}
 }
 
-TEST(an_entity_tag_never_comes_back)
+TEST(etag_is_never_reused)
 {
 	char first[ETAG_BYTES], second[ETAG_BYTES];
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a PUT can say how long its value lives, all who see it are told when that is over, and
- * then it is gone; who would rather be told what became of a PUT is. */
+/* Promise: a PUT can set a TTL. Responses report the expiry time, and the value is gone at that
+ * time. A PUT returns a representation if the client prefers one. */
 /* Tier: tsan */
 #include <jansson.h>
 #include <stdlib.h>
@@ -95,7 +95,7 @@ static void expect_read(struct api_fixture *fixture, const char *method, const c
 }
 
 /* Each PUT says it anew: the last one of them that it never ends. */
-TEST(all_are_told_when_a_value_ends)
+TEST(put_get_and_head_report_the_expiry_time)
 {
 	for (size_t i = 0; i < sizeof(lives) / sizeof(lives[0]); i++) {
 		struct api_request request;
@@ -138,7 +138,7 @@ static const struct {
 	{"/keys/k?ttl=1", {{"Aryavarth-TTL", "2"}}, "bad-ttl"},
 };
 
-TEST(what_is_no_life_is_refused)
+TEST(invalid_ttl_gets_400)
 {
 	for (size_t i = 0; i < sizeof(bad_lives) / sizeof(bad_lives[0]); i++) {
 		struct api_request request;
@@ -155,7 +155,7 @@ TEST(what_is_no_life_is_refused)
 }
 
 /* A key that the server chooses is as good as any. */
-TEST(a_new_key_can_end_too)
+TEST(post_of_a_generated_key_accepts_a_ttl)
 {
 	struct api_request request;
 
@@ -170,7 +170,7 @@ TEST(a_new_key_can_end_too)
 	assert_int_equal(api_send(*state, "POST", "/keys?ttl=0"), 400);
 }
 
-TEST(a_value_is_gone_at_its_end)
+TEST(value_expires_exactly_at_its_expiry_time)
 {
 	static const struct header none[2] = {{NULL, NULL}};
 	struct api_fixture *fixture = *state;
@@ -206,7 +206,7 @@ static const struct {
 	{"", false},
 };
 
-TEST(a_put_is_described_to_who_prefers_that)
+TEST(put_returns_a_representation_if_preferred)
 {
 	for (size_t i = 0; i < sizeof(preferences) / sizeof(preferences[0]); i++) {
 		const struct header headers[2] = {{"Prefer", preferences[i].prefer}, {NULL, NULL}};
@@ -250,7 +250,7 @@ static const char *text_of(const json_t *root, const char *name)
 	return text != NULL ? text : "";
 }
 
-TEST(a_description_says_all_that_is_known)
+TEST(put_representation_has_all_attributes)
 {
 	const struct header type = {"Content-Type", "text/plain"};
 	const struct header coding = {"Content-Encoding", "gzip"};
@@ -277,7 +277,7 @@ TEST(a_description_says_all_that_is_known)
 }
 
 /* A write that is done is answered as that, described or not. */
-TEST(memory_running_out_takes_the_description_only)
+TEST(stored_put_omits_its_representation_when_out_of_memory)
 {
 	static const struct header prefer[2] = {{"Prefer", "return=representation"}, {NULL, NULL}};
 	struct api_request request;

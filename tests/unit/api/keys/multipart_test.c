@@ -150,7 +150,7 @@ static void make_form(struct form *form)
 		put(&form->text, "\r\nmore\r\n");
 }
 
-TEST(file_comes_out_wherever_the_form_is_cut)
+TEST(file_is_extracted_at_any_chunk_boundaries)
 {
 	for (unsigned i = 0; i < FORMS; i++) {
 		struct ary_buf file = {0};
@@ -173,7 +173,7 @@ TEST(file_comes_out_wherever_the_form_is_cut)
 
 #define HEAD "--b\r\nContent-Disposition: form-data; name=f; filename=a\r\n"
 
-TEST(what_is_no_form_with_one_file_is_refused)
+TEST(form_without_exactly_one_complete_file_is_refused)
 {
 	static const struct {
 		const char *type, *form;
@@ -213,7 +213,7 @@ TEST(what_is_no_form_with_one_file_is_refused)
 	}
 }
 
-TEST(only_forms_are_forms)
+TEST(only_multipart_form_data_is_detected_as_a_form)
 {
 	assert_true(ary_multipart_is_form(ary_bytes_of("multipart/form-data; boundary=b")));
 	assert_true(ary_multipart_is_form(ary_bytes_of(" Multipart/FORM-data ")));

@@ -95,7 +95,7 @@ static void take_over(void)
 	assert_int_equal(api_put(fixture, "/keys/s?lock", SECOND), 200);
 }
 
-TEST(only_the_holder_writes)
+TEST(write_with_a_lock_id_gets_409_if_another_client_holds_the_lock)
 {
 	assert_int_equal(put("/keys/s?ID=first", SMALL), 201);
 	for (size_t size = SMALL; size <= LARGE; size += LARGE - SMALL) {
@@ -111,7 +111,7 @@ TEST(only_the_holder_writes)
 	}
 }
 
-TEST(the_lock_is_judged_at_the_commit)
+TEST(lock_is_checked_at_commit_time)
 {
 	assert_int_equal(put("/keys/s", SMALL), 201);
 	for (size_t size = SMALL; size <= LARGE; size += LARGE - SMALL) {
@@ -128,7 +128,7 @@ TEST(the_lock_is_judged_at_the_commit)
 	}
 }
 
-TEST(the_lock_of_an_update_is_judged_at_the_commit)
+TEST(lock_of_an_update_is_checked_at_commit_time)
 {
 	static const char increment[] = "/keys/s?incr&ID=first&fence";
 
@@ -154,7 +154,7 @@ TEST(a_lock_that_expires_before_the_commit_is_lost)
 	assert_int_equal(race("/keys/s?ID=me&fence", LARGE, let_two_hours_pass, 1), 409);
 }
 
-TEST(an_ordinary_value_is_no_lock)
+TEST(ordinary_value_does_not_count_as_a_lock)
 {
 	assert_int_equal(api_put(fixture, "/keys/s.lock", "a file"), 201);
 	assert_int_equal(put("/keys/s?ID=first", SMALL), 201);
@@ -165,7 +165,7 @@ TEST(an_ordinary_value_is_no_lock)
 	assert_int_equal(put("/keys/s?ID=second&fence", SMALL), 204);
 }
 
-TEST(the_conditions_of_the_key_count_too)
+TEST(fenced_write_also_checks_its_preconditions)
 {
 	struct api_request request;
 
@@ -178,7 +178,7 @@ TEST(the_conditions_of_the_key_count_too)
 	}
 }
 
-TEST(a_lock_fences_itself)
+TEST(write_to_a_lock_key_is_fenced_by_that_lock)
 {
 	assert_int_equal(api_put(fixture, "/keys/s.lock?ID=first&fence", FIRST), 409);
 	take();
@@ -188,7 +188,7 @@ TEST(a_lock_fences_itself)
 	assert_int_equal(api_send(fixture, "PATCH", "/keys/s.lock?ttl=1h&ID=first&fence"), 204);
 }
 
-TEST(a_key_without_room_for_a_lock_has_none)
+TEST(key_too_long_for_a_lock_suffix_counts_as_unlocked)
 {
 	const char *const targets[] = {
 		"/keys/0123456789012345678901234567890123456789?ID=a",
@@ -199,7 +199,7 @@ TEST(a_key_without_room_for_a_lock_has_none)
 	assert_int_equal(api_put(fixture, targets[1], "v"), 409);
 }
 
-TEST(every_method_takes_fence)
+TEST(every_method_accepts_the_fence_parameter)
 {
 	assert_int_equal(api_put(fixture, "/keys/s?lock&fence", FIRST), 200);
 	assert_int_equal(put("/keys/s?fence", SMALL), 201);

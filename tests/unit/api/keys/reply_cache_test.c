@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a value whose answer http has cached is not read again, and only a GET that anybody
- * could have made is answered so. */
+/* Promise: a value whose response is cached is not read again. Only a plain GET, with nothing
+ * specific to its client, uses the cache. */
 /* Tier: tsan */
 #include <stdlib.h>
 
@@ -45,7 +45,7 @@ static unsigned ask(struct api_fixture *fixture, struct api_request *request, co
 	return api_request_send(fixture, request);
 }
 
-TEST(a_kept_value_is_not_read)
+TEST(cache_hit_does_not_read_the_log)
 {
 	struct api_fixture *fixture = *state;
 	struct api_request request;
@@ -64,7 +64,7 @@ TEST(a_kept_value_is_not_read)
 	api_request_release(&request);
 }
 
-TEST(a_value_that_is_not_kept_may_be)
+TEST(cache_miss_gives_a_cacheable_response)
 {
 	struct api_request request;
 
@@ -78,7 +78,7 @@ TEST(a_value_that_is_not_kept_may_be)
 	api_request_release(&request);
 }
 
-TEST(other_answers_are_made_anew)
+TEST(head_conditional_and_client_specific_requests_bypass_the_cache)
 {
 	static const struct {
 		const char *method;
@@ -112,7 +112,7 @@ TEST(other_answers_are_made_anew)
 
 /* The answer says that the connection ends, which no kept one does. */
 /* The answer would be another one at that time, although the seq is the same. */
-TEST(a_value_that_ends_is_not_kept)
+TEST(value_with_a_ttl_is_not_cached)
 {
 	struct api_fixture *fixture = *state;
 	struct api_request request;
@@ -133,7 +133,7 @@ TEST(a_value_that_ends_is_not_kept)
 }
 
 /* http must know which of the two answers it has kept. */
-TEST(an_answer_says_whether_it_has_a_date)
+TEST(cacheable_response_records_whether_it_has_last_modified)
 {
 	struct api_fixture *fixture = *state;
 	uint64_t written_ms = ary_wall_ms(ary_env_posix()) / 1000 * 1000 + 60000;
@@ -157,7 +157,7 @@ TEST(an_answer_says_whether_it_has_a_date)
 	fault_env_reset(fixture->faults);
 }
 
-TEST(nothing_is_kept_at_the_end)
+TEST(cache_is_bypassed_during_shutdown)
 {
 	struct api_fixture *fixture = *state;
 	struct api_request request;

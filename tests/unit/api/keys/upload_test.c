@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a body that comes in chunks is the same value as if it came at once, with all that its
- * request says of it; nothing is seen of it before, nor ever where it fails, wherever that is, and
- * its failure is told as what it is. */
+/* Promise: a body that arrives in chunks gives the same value and attributes as one that arrives at
+ * once. An unfinished or failed upload is never visible, and a failure reports its cause. */
 /* Tier: tsan */
 #include <errno.h>
 #include <stdio.h>
@@ -59,7 +58,7 @@ static void expect_bytes(struct api_fixture *fixture, const char *target, size_t
 	api_request_release(&get);
 }
 
-TEST(every_size_is_the_value_that_was_sent)
+TEST(uploads_of_every_size_round_trip)
 {
 	static const size_t sizes[] = {0,
 				       1,
@@ -125,7 +124,7 @@ TEST(each_chunk_needs_the_permission)
 	expect_bytes(*state, "/keys/key", 3 * CHUNK);
 }
 
-TEST(what_is_said_of_it_is_kept)
+TEST(chunked_upload_keeps_its_attributes)
 {
 	struct api_fixture *fixture = *state;
 	struct api_request put, get;
@@ -169,7 +168,7 @@ static void digest_field(size_t size, bool is_512, char out[160])
 }
 
 /* The digest covers all chunks, and is sent to a client that reads the value. */
-TEST(digest_is_that_of_the_whole)
+TEST(digest_covers_all_chunks)
 {
 	struct api_request put, get;
 	char of_256[160], of_512[160], wrong[160];
@@ -260,7 +259,7 @@ TEST(a_false_condition_refuses_the_first_part)
 	expect_bytes(*state, "/keys/k", 250);
 }
 
-TEST(the_server_may_choose_the_key)
+TEST(chunked_post_gets_a_generated_key)
 {
 	struct api_request post;
 	char target[64];
@@ -297,7 +296,7 @@ static void expect_all_gone(struct api_fixture *fixture)
 }
 
 /* At any of its fifteen parts, and at the write that names them. */
-TEST(full_disk_is_told_in_the_middle)
+TEST(full_disk_at_any_part_gives_507)
 {
 	struct api_fixture *fixture = *state;
 
@@ -371,13 +370,13 @@ static void shut_down_before(unsigned nth)
 	(void)api_fixture_teardown((void **)&fixture);
 }
 
-TEST_WITH(shutdown_ends_it, NULL, NULL)
+TEST_WITH(shutdown_at_any_step_aborts_the_upload, NULL, NULL)
 {
 	for (unsigned nth = 1; nth <= 5; nth++)
 		shut_down_before(nth);
 }
 
-TEST(memory_running_out_is_answered)
+TEST(upload_gets_503_and_stores_nothing_when_out_of_memory)
 {
 	struct api_fixture *fixture = *state;
 	unsigned status = 503;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: what a client says of a value comes back with it: coding, metadata, digest; what cannot
- * be kept is refused, not dropped. */
+/* Promise: a value's encoding, metadata and digest round-trip. An attribute that cannot be stored
+ * is refused, not dropped. */
 /* Tier: tsan */
 #include <stdio.h>
 #include <stdlib.h>
@@ -64,7 +64,7 @@ static const struct {
 	{"  ", NULL},
 };
 
-TEST(codings_come_back)
+TEST(content_encoding_round_trips)
 {
 	for (size_t i = 0; i < sizeof(codings) / sizeof(codings[0]); i++) {
 		const char *const fields[][2] = {{"Content-Encoding", codings[i].sent}, {NULL}};
@@ -78,7 +78,7 @@ TEST(codings_come_back)
 	}
 }
 
-TEST(what_is_no_coding_is_refused)
+TEST(invalid_content_encoding_gets_400)
 {
 	static const char *const bad[] = {"g zip",    "gzip;q=1", "gzip, b r",
 					  "\"gzip\"", "gz\tip",	  "gzip,\tbr",
@@ -148,7 +148,7 @@ TEST(metadata_comes_back_in_the_order_of_its_names)
 }
 
 /* As an import can leave it: no field is sent without a text; the value is read all the same. */
-TEST(an_empty_text_is_left_out)
+TEST(empty_metadata_value_is_not_sent)
 {
 	struct api_fixture *fixture = *state;
 	struct ary_write write = {
@@ -166,7 +166,7 @@ TEST(an_empty_text_is_left_out)
 	api_request_release(&request);
 }
 
-TEST(what_is_said_goes_with_parts_and_not_with_304)
+TEST(attributes_are_sent_with_206_but_not_with_304)
 {
 	static const char *const fields[][2] = {{"Aryavarth-Meta-a", "1"},
 						{"Content-Encoding", "gzip"},
@@ -189,7 +189,7 @@ TEST(what_is_said_goes_with_parts_and_not_with_304)
 	api_request_release(&request);
 }
 
-TEST(a_put_that_says_nothing_takes_all_away)
+TEST(plain_put_clears_all_attributes)
 {
 	static const char *const fields[][2] = {{"Aryavarth-Meta-a", "1"},
 						{"Content-Encoding", "gzip"},
@@ -205,7 +205,7 @@ TEST(a_put_that_says_nothing_takes_all_away)
 	api_request_release(&request);
 }
 
-TEST(a_stored_digest_is_told_unless_another_is_wanted)
+TEST(stored_digest_is_sent_unless_another_algorithm_is_requested)
 {
 	static const char *const fields[][2] = {{"Content-Digest", SHA256}, {NULL}};
 	struct api_request request;
@@ -235,7 +235,7 @@ static const struct {
 	{{{"Aryavarth-Meta-a b", "1"}, {NULL}}, "bad-metadata"},
 };
 
-TEST(metadata_that_cannot_be_kept_is_refused)
+TEST(invalid_metadata_gets_400)
 {
 	struct api_request request;
 
@@ -249,7 +249,7 @@ TEST(metadata_that_cannot_be_kept_is_refused)
 }
 
 /* A prefix without a name is a field like any other. */
-TEST(a_prefix_alone_is_no_metadata)
+TEST(metadata_header_without_a_name_is_ignored)
 {
 	static const char *const fields[][2] = {{"Aryavarth-Meta-", "1"}, {NULL}};
 	struct api_request request;
@@ -288,7 +288,7 @@ static void store_names(struct api_fixture *fixture, struct ary_bytes value)
 	ary_buf_release(&meta);
 }
 
-TEST(as_many_names_as_can_be_come_back)
+TEST(maximum_number_of_metadata_names_round_trips)
 {
 	struct api_request request;
 	char name[32];
@@ -303,7 +303,7 @@ TEST(as_many_names_as_can_be_come_back)
 	api_request_release(&request);
 }
 
-TEST(memory_running_out_is_answered)
+TEST(get_with_metadata_gets_503_when_out_of_memory)
 {
 	unsigned status = 503;
 

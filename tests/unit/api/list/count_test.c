@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a count of very many keys goes in steps, between which others are served, and counts
- * each key that is there all the time once; of few keys it is answered at once. */
+/* Promise: a count of many keys runs in steps, between which other requests are served. It counts
+ * once each key that exists throughout. A count of few keys is answered at once. */
 /* Tier: tsan_soak */
 #include <inttypes.h>
 #include <stdio.h>

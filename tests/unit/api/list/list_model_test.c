@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: whatever a listing asks for, followed through its pages it has exactly what a sorted
- * array of all keys has, however many expired keys lie between them; and while a writer adds and
- * removes other keys, it has all that stay, each once and in order, and nothing that cannot be.
+/* Promise: the pages of any list query match a sorted array of all keys, however many expired keys
+ * lie between them. While a writer adds and deletes other keys, the list has each stable key once
+ * and in order, and no impossible key.
  *
  * ARYAVARTH_SEED sets the random choices. */
 /* Tier: tsan_soak */
@@ -476,7 +476,7 @@ static void put_what_is_over(struct api_fixture *fixture)
 	fault_env_set_wall_ms(fixture->faults, NOW_MS + 10);
 }
 
-TEST(listings_pass_over_what_is_over)
+TEST(lists_skip_expired_keys)
 {
 	struct api_fixture *fixture = *state;
 	struct answer *answer = begin(fixture);

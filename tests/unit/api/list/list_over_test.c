@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: expired keys cost a listing, and a removal of many keys, no more than a bounded number
- * of looks at a time, however many of them there are and however long they lack their Expire lines:
- * a page ends with what it has, and the next one goes on; a removal takes turns with others. */
+/* Promise: a list or a prefix delete scans a bounded number of expired keys in each step, even if
+ * they lack their Expire records. A page may end early, and the next one resumes there. A prefix
+ * delete yields to other requests. */
 /* Tier: tsan_soak */
 #include <jansson.h>
 #include <stdio.h>
@@ -178,7 +178,7 @@ static void follow(struct api_fixture *fixture, const char *target, unsigned pag
 	assert_int_equal(count, pages);
 }
 
-TEST(listings_of_all_kinds_go_on)
+TEST(every_kind_of_list_pages_through_many_expired_keys)
 {
 	struct api_fixture *fixture = *state;
 
@@ -209,7 +209,7 @@ static void expect_count(struct api_fixture *fixture, const char *target, const 
 }
 
 /* Listings and statistics agree on which keys exist. */
-TEST(a_count_leaves_out_what_is_over)
+TEST(count_omits_expired_keys)
 {
 	struct api_fixture *fixture = *state;
 	struct ary_stats stats;
@@ -233,7 +233,7 @@ static void count_launch(void *context)
 	++*(unsigned *)context;
 }
 
-TEST(a_removal_goes_in_bounded_steps)
+TEST(prefix_delete_scans_expired_keys_in_bounded_steps)
 {
 	struct api_fixture *fixture = *state;
 	struct api_request request;
@@ -261,7 +261,7 @@ TEST(a_removal_goes_in_bounded_steps)
 }
 
 /* Lines end what is over meanwhile, so that nobody knows what a step finds; but all is removed. */
-TEST(a_removal_finds_all_that_is_there)
+TEST(prefix_delete_finds_all_live_keys_among_expired_ones)
 {
 	struct api_fixture *fixture = *state;
 	struct api_request request;

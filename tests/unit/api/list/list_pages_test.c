@@ -208,7 +208,7 @@ static unsigned ask_with(struct api_fixture *fixture, const char *query, const c
 	return api_send(fixture, "GET", target);
 }
 
-TEST(a_token_is_for_the_same_listing_only)
+TEST(page_token_is_valid_only_for_the_same_query)
 {
 	static const char *const others[] = {
 		"limit=2&reverse&prefix=a",   "limit=2&prefix=a&delimiter=/",
@@ -236,7 +236,7 @@ TEST(a_token_is_for_the_same_listing_only)
 }
 
 /* The key at which a page ended may be gone when the next one is asked for. */
-TEST(a_page_goes_on_behind_a_key_that_is_gone)
+TEST(pagination_resumes_after_a_deleted_key)
 {
 	static const char *const keys[] = {"a", "b", "c", "d", NULL};
 	struct api_fixture *fixture = *state;

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: GET /keys lists the keys that its parameters ask for, in byte order, in the form that is
- * accepted; what it does not understand it says, and a line that cannot be read is not passed over
- * in silence. */
+/* Promise: GET /keys lists the keys that its parameters select, in byte order and in the accepted
+ * format. Invalid parameters and unreadable records are reported. */
 /* Tier: tsan */
 #include <ctype.h>
 #include <stdio.h>
@@ -84,7 +83,7 @@ static void put_typed(struct api_fixture *fixture, const char *target, const cha
 	api_request_release(&request);
 }
 
-TEST(keys_are_told_as_far_as_asked)
+TEST(include_selects_the_fields_of_each_key)
 {
 	struct api_fixture *fixture = *state;
 
@@ -140,7 +139,7 @@ TEST(keys_only_omits_the_size_only_in_ndjson_without_include)
 			 "\"prefixes\":[],\"next\":null}\n");
 }
 
-TEST(all_that_is_stored_with_a_value_is_told)
+TEST(include_meta_lists_the_stored_attributes)
 {
 	struct api_fixture *fixture = *state;
 	struct ary_write write = {
@@ -163,7 +162,7 @@ TEST(all_that_is_stored_with_a_value_is_told)
 }
 
 /* A key that has expired is not listed, whether or not its line was removed. */
-TEST(what_has_expired_is_left_out)
+TEST(expired_keys_are_not_listed)
 {
 	struct api_fixture *fixture = *state;
 	struct ary_write write = {
@@ -182,7 +181,7 @@ TEST(what_has_expired_is_left_out)
 	expect_lines(fixture, "/keys?reverse&limit=2", "c\na\n");
 }
 
-TEST(prefixes_are_told_in_each_form)
+TEST(common_prefixes_are_listed_in_every_format)
 {
 	static const char *const keys[] = {"a/1", "a/2", "b", "c%00/1", "%ff/1", "q\"/1", NULL};
 	struct api_fixture *fixture = *state;
@@ -199,7 +198,7 @@ TEST(prefixes_are_told_in_each_form)
 	expect_lines(fixture, "/keys?delimiter=/", "a/\nb\nc%00/\nq%22/\n%FF/\n");
 }
 
-TEST(parameters_say_which_keys)
+TEST(parameters_select_the_listed_and_counted_keys)
 {
 	struct api_fixture *fixture = *state;
 
@@ -282,7 +281,7 @@ TEST(bad_parameters_are_named)
 	}
 }
 
-TEST(what_is_not_accepted_is_json)
+TEST(unsupported_accept_falls_back_to_json)
 {
 	struct api_fixture *fixture = *state;
 
@@ -320,7 +319,7 @@ static void expect_failure(struct api_fixture *fixture, const char *target, cons
 	api_request_release(&request);
 }
 
-TEST(a_line_that_cannot_be_read_is_told)
+TEST(unreadable_record_fails_the_list_and_names_its_key)
 {
 	static const char *const keys[] = {"a", "b", "c", NULL};
 	struct api_fixture *fixture = *state;

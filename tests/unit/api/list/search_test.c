@@ -76,7 +76,7 @@ TEST(a_stream_without_matches_ends_when_its_client_leaves)
 	ary_buf_release(&chunk);
 }
 
-TEST(foreign_keys_change_no_page)
+TEST(keys_without_read_permission_do_not_affect_pages)
 {
 	static const char *const targets[] = {"/keys?contains=none", "/keys?contains=999&limit=2",
 					      "/keys?contains=999&reverse",
@@ -101,7 +101,7 @@ TEST(foreign_keys_change_no_page)
 		assert_int_equal(search(fixture, targets[i]).crc, crcs[i]);
 }
 
-TEST(the_next_of_another_search_is_refused)
+TEST(page_token_of_another_search_is_refused)
 {
 	struct api_request request;
 	char target[API_TARGET_BYTES_MAX];
@@ -115,7 +115,7 @@ TEST(the_next_of_another_search_is_refused)
 	API_EXPECT(*state, {"GET", target, 400, "with the same parameters", API_PLAIN});
 }
 
-TEST(requests_that_cannot_filter_refuse_it)
+TEST(requests_that_cannot_filter_refuse_contains)
 {
 	assert_int_equal(api_put(*state, "/keys/a", "v"), 201);
 	API_EXPECT(*state,

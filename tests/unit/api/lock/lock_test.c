@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: of many that take a lock one gets it, the others get its text, and nobody removes the
- * lock of another one by mistake. The key that is locked stays as it is. */
+/* Promise: of many clients that acquire a lock, one succeeds, and the others get the holder's text.
+ * No client releases another's lock by mistake. The locked key does not change. */
 /* Tier: tsan */
 #include <stdio.h>
 #include <string.h>
@@ -42,7 +42,7 @@ static void expect(struct api_fixture *fixture, const char *line, const char *bo
 		fail_msg("%s: %u %s", line, got, reply);
 }
 
-TEST(one_has_the_lock_and_others_are_told_who)
+TEST(held_lock_gives_others_423_with_the_holder)
 {
 	expect(*state, "PUT /keys/a?lock", "me", 200, "{\"key\":\"a.lock\",");
 	expect(*state, "PUT /keys/a?lock", "you", 423, "me");
@@ -59,7 +59,7 @@ TEST(one_has_the_lock_and_others_are_told_who)
 	expect(*state, "PUT /keys/a?lock", NULL, 423, "");
 }
 
-TEST(the_key_stays_as_it_is)
+TEST(locking_does_not_change_the_locked_key)
 {
 	expect(*state, "PUT /keys/a", "value", 201, "");
 	expect(*state, "PUT /keys/a?lock", "me", 200, "");
@@ -72,7 +72,7 @@ TEST(the_key_stays_as_it_is)
 }
 
 /* Terraform may have written the other members anew. */
-TEST(an_id_says_who_has_the_lock)
+TEST(release_identifies_the_holder_by_its_id)
 {
 	expect(*state, "PUT /keys/a?lock", "{\"ID\":\"1\",\"Who\":\"x\"}", 200, "");
 	expect(*state, "DELETE /keys/a?lock", "{\"ID\":\"2\",\"Who\":\"x\"}", 423, "\"ID\":\"1\"");
@@ -94,7 +94,7 @@ TEST(a_lock_expires)
 	expect(fixture, "DELETE /keys/a?lock", "me", 423, "you");
 }
 
-TEST(the_holder_of_an_id_may_ask_again)
+TEST(holder_with_the_same_id_may_acquire_again)
 {
 	struct api_fixture *fixture = *state;
 	uint64_t now_ms = ary_wall_ms(ary_env_posix());
@@ -132,7 +132,7 @@ TEST(only_the_holder_renews_a_lock)
 	expect(fixture, "GET /keys", NULL, 200, "{\"keys\":[],");
 }
 
-TEST(what_is_no_lock_is_refused)
+TEST(invalid_lock_request_gets_400)
 {
 	struct api_fixture *fixture = *state;
 	struct api_request request;
@@ -151,7 +151,7 @@ TEST(what_is_no_lock_is_refused)
 	expect(fixture, "GET /keys", NULL, 200, "{\"keys\":[],");
 }
 
-TEST(a_long_text_gives_nothing_back)
+TEST(release_with_an_oversized_body_gets_413)
 {
 	static uint8_t text[64 * 1024 + 1];
 	struct api_request request;
@@ -190,7 +190,7 @@ static unsigned put_with(struct api_fixture *fixture, const char *target, const 
 	return status;
 }
 
-TEST(a_put_over_a_lock_keeps_its_mark)
+TEST(put_over_a_lock_keeps_the_lock_marker)
 {
 	char etag[32];
 
@@ -214,7 +214,7 @@ TEST(a_put_over_a_lock_keeps_its_mark)
 	assert_false(is_marked(*state, "/keys/a.lock"));
 }
 
-TEST(metadata_must_leave_room_for_the_mark)
+TEST(metadata_without_space_for_the_lock_marker_gets_431)
 {
 	struct api_fixture *fixture = *state;
 	static char text[4080];
@@ -318,7 +318,7 @@ TEST(a_renewal_does_not_bring_a_lock_back)
 	expect(*state, "GET /keys/a.lock", NULL, 404, "");
 }
 
-TEST(the_mark_is_that_of_the_value_at_the_commit)
+TEST(lock_marker_is_inherited_from_the_value_at_commit_time)
 {
 	struct rival rival = {.fixture = *state, .method = "PUT", .body = "rival", .left = 1};
 
@@ -334,7 +334,7 @@ static void write_the_file(void *context)
 	assert_in_range(api_put(context, "/keys/Gemfile.lock", "theirs"), 201, 204);
 }
 
-TEST(a_busy_file_whose_name_ends_with_lock_is_written)
+TEST(plain_put_to_a_lock_suffixed_key_succeeds_despite_racing_writes)
 {
 	struct api_request request;
 

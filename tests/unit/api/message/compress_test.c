@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: who accepts gzip gets what the server composes packed, where that is worth it, and the
- * same as everybody else once it is unpacked; values go out as they were stored. */
+/* Promise: generated responses are compressed if the client accepts gzip and they are long enough.
+ * They decompress to the plain response. Values are sent as they were stored. */
 /* Tier: tsan */
 #include <stdio.h>
 #include <stdlib.h>
@@ -60,7 +60,7 @@ static bool has_field(const struct api_request *request, const char *name, const
 	return response_has(&request->call.response, name, value);
 }
 
-TEST(what_we_compose_is_packed_for_who_accepts_it)
+TEST(generated_responses_are_gzipped_if_accepted)
 {
 	static const char *const targets[] = {"/keys", "/openapi.yaml", "/"};
 
@@ -85,7 +85,7 @@ TEST(what_we_compose_is_packed_for_who_accepts_it)
 	}
 }
 
-TEST(a_literal_is_packed_once)
+TEST(static_body_is_compressed_only_once)
 {
 	struct api_request first, second;
 
@@ -108,7 +108,7 @@ static void expect_as_it_is(struct api_fixture *fixture, const char *target, con
 	api_request_release(&request);
 }
 
-TEST(what_is_short_or_not_wanted_goes_out_as_it_is)
+TEST(response_is_uncompressed_if_short_or_gzip_is_not_accepted)
 {
 	expect_as_it_is(*state, "/keys?limit=1", "gzip", false);
 	expect_as_it_is(*state, "/livez", "gzip", false);
@@ -118,7 +118,7 @@ TEST(what_is_short_or_not_wanted_goes_out_as_it_is)
 	expect_as_it_is(*state, "/keys", "", true);
 }
 
-TEST(values_go_out_as_they_were_stored)
+TEST(stored_values_are_not_compressed)
 {
 	char value[API_VALUE_BYTES_MAX + 1];
 	struct api_request request;
@@ -159,7 +159,7 @@ static void expect_etag(unsigned status, const char *accepted, const char *wante
 	ary_compressor_release(&encoding);
 }
 
-TEST_WITH(the_tag_of_two_codings_is_weak, NULL, NULL)
+TEST_WITH(compressed_response_has_a_weak_etag, NULL, NULL)
 {
 	expect_etag(200, "gzip", "W/\"17\"");
 	expect_etag(304, "gzip", "W/\"17\"");
@@ -168,7 +168,7 @@ TEST_WITH(the_tag_of_two_codings_is_weak, NULL, NULL)
 }
 
 /* Its tag is the new value's: a weak one could not be held against it (RFC 9110 section 13.1.1). */
-TEST(the_description_of_a_put_is_not_packed)
+TEST(put_representation_is_not_compressed)
 {
 	struct api_fixture *fixture = *state;
 	struct api_request request;
@@ -188,7 +188,7 @@ TEST(the_description_of_a_put_is_not_packed)
 	api_request_release(&request);
 }
 
-TEST_WITH(nothing_is_packed_when_it_is_switched_off, NULL, NULL)
+TEST_WITH(disabled_compression_leaves_the_body_unchanged, NULL, NULL)
 {
 	struct ary_compressor encoding;
 	struct ary_field field =
@@ -209,7 +209,7 @@ TEST_WITH(nothing_is_packed_when_it_is_switched_off, NULL, NULL)
 }
 
 /* There are more literals than slots for them. The others are sent uncompressed. */
-TEST_WITH(more_literals_than_slots, NULL, NULL)
+TEST_WITH(static_bodies_beyond_the_cache_slots_are_sent_uncompressed, NULL, NULL)
 {
 	static char bodies[ARY_COMPRESSED_LITERALS_MAX + 2][100];
 	struct ary_compressor encoding;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: If-Match and If-None-Match find our tags in any list, also those that a proxy has
- * changed. Foreign tags match nothing, and what is no list is refused, not ignored. */
+ * changed. Foreign tags match nothing, and a malformed list is refused, not ignored. */
 /* Tier: asan */
 #include <string.h>
 #include <strings.h>
@@ -120,13 +120,13 @@ static void expect_rows(const char *name)
 	}
 }
 
-TEST(both_headers_find_our_tags)
+TEST(etag_lists_are_parsed_in_if_match_and_if_none_match)
 {
 	expect_rows("if-MATCH");
 	expect_rows("If-None-Match");
 }
 
-TEST(both_headers_keep_apart)
+TEST(if_match_and_if_none_match_keep_separate_etag_sets)
 {
 	const struct ary_field fields[] = {
 		ary_field_of(ary_bytes_of("If-None-Match"), ary_bytes_of("\"3\", W/\"4\"")),
@@ -147,7 +147,7 @@ TEST(both_headers_keep_apart)
 	ary_api_release_call(&call);
 }
 
-TEST(star_has_every_seq_and_no_condition_none)
+TEST(star_matches_any_revision_and_an_absent_header_matches_none)
 {
 	const struct ary_match_set any = {.kind = ARY_MATCH_ANY};
 	const struct ary_match_set none = {.kind = ARY_MATCH_NONE};
@@ -156,7 +156,7 @@ TEST(star_has_every_seq_and_no_condition_none)
 	assert_false(ary_match_set_has(&none, 1));
 }
 
-TEST(memory_running_out_is_answered)
+TEST(parsing_reports_out_of_memory)
 {
 	struct ary_call call;
 	enum ary_status status;

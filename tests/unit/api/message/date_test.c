@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: dates are those of the calendar, in HTTP's form, over the whole range; they are read in
- * all three forms that HTTP has had, and nothing else is. */
+/* Promise: HTTP dates are formatted correctly over the whole range. All three HTTP date formats are
+ * parsed, and nothing else. */
 /* Tier: asan */
 #include <stdio.h>
 #include <time.h>
@@ -28,7 +28,7 @@ static const struct {
 	{253402300799999, "Fri, 31 Dec 9999 23:59:59 GMT"},
 };
 
-TEST(dates_are_those_of_the_calendar)
+TEST(known_times_are_formatted_as_http_dates)
 {
 	char text[ARY_DATE_BYTES];
 
@@ -39,7 +39,7 @@ TEST(dates_are_those_of_the_calendar)
 }
 
 /* Every day of four centuries and some, against the system's own calendar. */
-TEST(every_day_is_the_systems)
+TEST(formatted_dates_match_strftime_for_450_years)
 {
 	char expected[ARY_DATE_BYTES];
 	char text[ARY_DATE_BYTES];
@@ -172,14 +172,14 @@ TEST(last_modified_is_the_end_of_the_second)
 }
 
 /* Date may still be of the second before when one has just begun. */
-TEST(last_modified_is_not_told_before_its_time)
+TEST(last_modified_is_withheld_until_its_time_has_passed)
 {
 	assert_false(ary_date_may_send(NOW_MS, NOW_MS - 60000));
 	assert_false(ary_date_may_send(NOW_MS, NOW_MS + 19));
 	assert_true(ary_date_may_send(NOW_MS, NOW_MS + 20));
 }
 
-TEST(what_is_no_date_is_not_read)
+TEST(malformed_date_is_refused)
 {
 	for (size_t i = 0; i < sizeof(unreadable) / sizeof(unreadable[0]); i++) {
 		uint64_t time_ms = 1;
@@ -190,7 +190,7 @@ TEST(what_is_no_date_is_not_read)
 	}
 }
 
-TEST(a_part_of_a_date_is_none)
+TEST(truncated_date_is_refused)
 {
 	for (size_t i = 0; i < 3; i++) {
 		struct ary_bytes text = ary_bytes_of(readable[i].text);

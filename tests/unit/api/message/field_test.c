@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a field is known by its whole name, in whatever case, and by nothing less. */
+/* Promise: a header is recognized only by its whole name, in any case. */
 /* Tier: asan */
 #include <ctype.h>
 #include <string.h>
@@ -67,7 +67,7 @@ static void copy_in_other_case(const char *text, char *out)
 	} while (*text++ != '\0');
 }
 
-TEST(every_name_is_known_in_any_case)
+TEST(header_names_are_recognized_in_any_case)
 {
 	assert_int_equal(ROWS, ARY_FIELD_NAMED_COUNT - 1);
 	for (size_t i = 0; i < ROWS; i++) {
@@ -80,7 +80,7 @@ TEST(every_name_is_known_in_any_case)
 }
 
 /* A byte more, a byte less, a byte changed. */
-TEST(other_names_are_not_known)
+TEST(near_misses_of_header_names_are_not_recognized)
 {
 	assert_int_equal(id_of(""), ARY_FIELD_OTHER);
 	for (size_t i = 0; i < ROWS; i++) {
@@ -98,7 +98,7 @@ TEST(other_names_are_not_known)
 	}
 }
 
-TEST(the_first_one_is_found)
+TEST(lookup_returns_the_first_of_repeated_headers)
 {
 	struct ary_field fields[] = {
 		ary_field_of(ary_bytes_of("X-Host"), ary_bytes_of("x")),
@@ -122,7 +122,7 @@ TEST(metadata_is_known_by_its_prefix)
 	assert_int_equal(id_of("XAryavarth-Meta-a"), ARY_FIELD_OTHER);
 }
 
-TEST(a_token_is_what_rfc_9110_says)
+TEST(token_syntax_follows_rfc_9110)
 {
 	static const uint8_t with_nul[] = {'a', 0};
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: behind a proxy that puts the server below a path, and says so, links lead on; what is no
- * plain path is ignored; pages show the URL that was asked for, if it is safe to paste; and no
- * client's is in the answer to another. */
+/* Promise: links have the path prefix that a reverse proxy announces. A prefix that is not a plain
+ * path is ignored. Pages show the requested URL if it is safe to paste, and never another client's
+ * URL. */
 /* Tier: tsan */
 #include <stdio.h>
 #include <string.h>
@@ -78,7 +78,7 @@ TEST(every_link_has_the_prefix)
 	       "</kv/openapi.json>; rel=\"service-desc\", </kv/docs>; rel=\"service-doc\"");
 }
 
-TEST(a_compaction_is_found_behind_the_prefix)
+TEST(compaction_location_has_the_forwarded_prefix)
 {
 	struct api_request request;
 
@@ -91,7 +91,7 @@ TEST(a_compaction_is_found_behind_the_prefix)
 }
 
 /* What identifies a problem is the same everywhere: clients compare it. */
-TEST(the_type_of_a_problem_stays)
+TEST(problem_type_does_not_get_the_forwarded_prefix)
 {
 	struct api_request request;
 	const struct ary_bytes *body = &request.call.response.body;
@@ -101,7 +101,7 @@ TEST(the_type_of_a_problem_stays)
 	api_request_release(&request);
 }
 
-TEST(what_is_no_plain_path_is_ignored)
+TEST(prefix_that_is_not_a_plain_path_is_ignored)
 {
 	char longest[129], too_long[130];
 	const struct {
@@ -154,7 +154,7 @@ TEST(what_is_no_plain_path_is_ignored)
 }
 
 /* Two proxies that say something each: which one is meant is not known. */
-TEST(two_prefixes_are_none)
+TEST(repeated_prefix_header_is_ignored)
 {
 	struct api_request request;
 
@@ -220,7 +220,7 @@ TEST(pages_show_the_url_that_was_asked_for)
 }
 
 /* A client that is generated from it calls the server where it is. */
-TEST(the_description_says_where_the_server_is)
+TEST(openapi_server_url_has_the_forwarded_prefix)
 {
 	static const struct {
 		const char *target;
@@ -246,7 +246,7 @@ TEST(the_description_says_where_the_server_is)
 }
 
 /* A cache that has one client's page asks whether it is another's. */
-TEST(one_clients_page_is_not_anothers)
+TEST(page_etag_depends_on_the_forwarded_prefix)
 {
 	static const char *const said[3] = {"kv.example", "/kv", NULL};
 	struct api_request request;

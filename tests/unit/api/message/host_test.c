@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: the server is called by an address, as localhost, or by a name that it was given; every
- * other name, however it looks, is somebody else's. */
+/* Promise: the server accepts a Host that is an IP address, localhost or a configured name. It
+ * refuses every other name. */
 /* Tier: asan */
 #include "api/message/host.h"
 #include "lib/test.h"
@@ -119,7 +119,7 @@ TEST(names_that_are_given_are_served)
 	expect(names, "*", false);
 }
 
-TEST(any_name_is_served_where_that_is_said)
+TEST(star_or_no_name_list_allows_any_host)
 {
 	expect("*", "evil.example", true);
 	expect("kv.example, *", "evil.example", true);
@@ -147,7 +147,7 @@ TEST(a_star_stands_for_any_characters)
 	expect("*.example", "example", false);
 }
 
-TEST(a_dot_stands_for_a_domain)
+TEST(leading_dot_matches_a_domain_and_its_subdomains)
 {
 	static const char names[] = "kv.example, .Corp.Example:80";
 

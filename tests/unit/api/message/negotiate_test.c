@@ -50,7 +50,7 @@ TEST(preference_is_found_in_its_list)
 	assert_false(ary_prefer_has(call_with("Accept", "respond-async"), "respond-async"));
 }
 
-TEST(html_is_for_those_who_prefer_it)
+TEST(html_is_chosen_only_if_preferred_over_text)
 {
 	static const char *const html[] = {
 		"text/html",
@@ -84,7 +84,7 @@ TEST(html_is_for_those_who_prefer_it)
 	assert_false(ary_accept_html(call_with("Host", "text/html")));
 }
 
-TEST(the_type_that_is_liked_best_is_found)
+TEST(media_type_with_the_highest_quality_is_chosen)
 {
 	static const char *const types[] = {"application/json", "application/x-ndjson",
 					    "text/plain", NULL};
@@ -116,7 +116,7 @@ TEST(the_type_that_is_liked_best_is_found)
 	assert_int_equal(ary_accept_best(call_with("Host", "text/plain"), types), 0);
 }
 
-TEST(what_is_said_first_counts)
+TEST(first_of_repeated_preferences_wins)
 {
 	static const struct {
 		const char *prefer;
@@ -145,7 +145,7 @@ TEST(what_is_said_first_counts)
 			fail_msg("%s", rows[i].prefer);
 }
 
-TEST(gzip_is_taken_where_it_is_liked_as_much)
+TEST(gzip_is_chosen_if_rated_at_least_as_high_as_identity)
 {
 	static const char *const yes[] = {"gzip",
 					  "GZIP",

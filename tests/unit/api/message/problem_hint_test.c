@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: the reply to a request that was probably meant otherwise has the command that does it,
- * with a URL that can be pasted. */
+/* Promise: the response to a probably mistaken request suggests the right command, with a URL that
+ * can be pasted. */
 /* Tier: tsan */
 #include <string.h>
 
@@ -9,7 +9,7 @@
 
 EACH(api_fixture_setup, api_fixture_teardown);
 
-TEST(reply_has_the_right_command)
+TEST(mistaken_request_gets_a_hint_with_the_right_command)
 {
 	static const struct {
 		const char *method, *target, *host;

@@ -205,7 +205,7 @@ static char *problem_of_change(struct api_fixture *fixture, enum ary_problem_kin
 	return text;
 }
 
-TEST(problems_name_the_change)
+TEST(problem_identifies_the_failed_change_by_line_or_index)
 {
 	static const struct {
 		enum ary_problem_kind kind;

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a parameter of a query is found by its whole name and decoded once; what is no flag, no
- * number of the range, or badly escaped is a problem that names the parameter; and what was not
- * given leaves the default. */
+/* Promise: a query parameter is found by its whole name and decoded once. An invalid flag, number
+ * or escape gives a problem that names the parameter. An absent parameter keeps its default. */
 /* Tier: asan */
 #include <string.h>
 
@@ -18,7 +17,7 @@ static void expect_pair(struct ary_bytes *query, const char *name, const char *v
 	assert_true(ary_bytes_equal(found_value, ary_bytes_of(value)));
 }
 
-TEST(queries_are_taken_apart)
+TEST(query_is_split_into_name_value_pairs)
 {
 	struct ary_bytes query = ary_bytes_of("&a=1&&b&_=7&c=&=d&_&e=f=g&_=8");
 	struct ary_bytes name, value;
@@ -147,7 +146,7 @@ TEST(numbers_are_read_within_their_range)
 	}
 }
 
-TEST(texts_are_any_bytes)
+TEST(text_parameters_decode_to_arbitrary_bytes)
 {
 	struct ary_bytes out = ary_bytes_of("default");
 	struct ary_buf storage = {0};

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a range of bytes is the part of the value that RFC 9110 section 14 says, and what is no
- * single range of bytes is no range. */
+/* Promise: byte ranges follow RFC 9110 section 14. A Range header that is not a single byte range
+ * is ignored. */
 /* Tier: tsan */
 #include <stdio.h>
 #include <stdlib.h>
@@ -66,7 +66,7 @@ static const struct {
 	{"byte=2-5", 10, ARY_RANGE_WHOLE, 0, 0},
 };
 
-TEST_WITH(ranges_are_parts_of_the_value, NULL, NULL)
+TEST_WITH(range_header_is_parsed_into_offset_and_size, NULL, NULL)
 {
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		struct ary_range range = {0, 0};
@@ -121,7 +121,7 @@ static unsigned status_of(struct api_fixture *fixture, const char *method, const
 	return status;
 }
 
-TEST(a_part_says_where_it_lies)
+TEST(partial_response_has_content_range_and_the_usual_headers)
 {
 	struct api_request whole, part;
 	char etag[ETAG_BYTES];
@@ -146,7 +146,7 @@ TEST(a_part_says_where_it_lies)
 	api_request_release(&part);
 }
 
-TEST(a_part_that_is_not_there_is_refused)
+TEST(range_beyond_the_value_gets_416)
 {
 	struct api_request request;
 	char etag[ETAG_BYTES];
@@ -160,7 +160,7 @@ TEST(a_part_that_is_not_there_is_refused)
 	api_request_release(&request);
 }
 
-TEST(a_part_of_nothing_is_nothing)
+TEST(empty_value_range_gets_416_unless_it_is_a_suffix)
 {
 	struct api_request request;
 
@@ -173,7 +173,7 @@ TEST(a_part_of_nothing_is_nothing)
 	api_request_release(&request);
 }
 
-TEST(only_get_has_ranges)
+TEST(range_is_ignored_except_for_get)
 {
 	struct api_request head;
 	char etag[ETAG_BYTES];
@@ -188,7 +188,7 @@ TEST(only_get_has_ranges)
 	assert_int_equal(status_of(*state, "DELETE", "bytes=99-", "Accept", "*/*"), 204);
 }
 
-TEST(conditions_go_before_ranges)
+TEST(preconditions_are_checked_before_the_range)
 {
 	char etag[ETAG_BYTES];
 
@@ -201,7 +201,7 @@ TEST(conditions_go_before_ranges)
 	assert_int_equal(status_of(*state, "GET", "bytes=1-2", "Range", "bytes=1-2"), 200);
 }
 
-TEST(a_part_of_another_value_is_not_sent)
+TEST(mismatched_if_range_returns_the_whole_value)
 {
 	char etag[ETAG_BYTES], weak[ETAG_BYTES + 2], twice[2 * ETAG_BYTES + 2];
 	char zipped[ETAG_BYTES + 8];

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: the id that a request came with is in its answer, and in its problem; one that could do
- * harm there is replaced; every error has an id, no two the same; whoever runs the server is told
- * of a failure under that id. */
+/* Promise: a request's ID is echoed in its response and in its problem. An unsafe ID is replaced.
+ * Every error has a unique ID, and a server failure is logged with it. */
 /* Tier: tsan */
 #include <errno.h>
 #include <stdio.h>
@@ -66,7 +65,7 @@ static const struct {
 
 enum { REQUESTS = sizeof(requests) / sizeof(requests[0]) };
 
-TEST(an_id_comes_back_from_everywhere)
+TEST(request_id_is_echoed_in_every_response)
 {
 	for (size_t i = 0; i < REQUESTS; i++) {
 		char id[256];
@@ -77,7 +76,7 @@ TEST(an_id_comes_back_from_everywhere)
 	}
 }
 
-TEST(without_an_id_errors_get_one_of_their_own)
+TEST(errors_without_a_request_id_get_a_generated_one)
 {
 	char before[256] = "";
 
@@ -96,7 +95,7 @@ TEST(without_an_id_errors_get_one_of_their_own)
 }
 
 /* Two servers, or one that was started again, must not give the same one. */
-TEST(another_run_has_other_ids)
+TEST(generated_ids_differ_between_server_starts)
 {
 	struct api_fixture other;
 	char here[256], there[256];
@@ -108,7 +107,7 @@ TEST(another_run_has_other_ids)
 	api_fixture_destroy(&other);
 }
 
-TEST(without_random_bytes_there_are_ids)
+TEST(ids_are_generated_even_if_the_random_source_fails)
 {
 	struct api_fixture *fixture = *state;
 	struct ary_env *env = fault_env_env(fixture->faults);
@@ -154,7 +153,7 @@ TEST(the_longest_id_is_kept)
 	assert_string_equal(id, CHARS_64 CHARS_64);
 }
 
-TEST(of_several_ids_none_counts)
+TEST(repeated_id_headers_are_replaced_by_a_generated_id)
 {
 	struct api_request request;
 	const char *id;
@@ -202,7 +201,7 @@ static void said_about(struct api_fixture *fixture, const char *target, unsigned
 	api_request_release(&request);
 }
 
-TEST(a_failure_is_told_under_its_id)
+TEST(server_failure_is_logged_with_its_request_id)
 {
 	struct api_fixture *fixture = *state;
 	char said[1024];

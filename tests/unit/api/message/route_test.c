@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: every method of every target answers what the contract says: its own status, 405 with
- * the right Allow, 501 for what is no method of HTTP, 404 for what is no target. */
+/* Promise: every method of every target responds as the API description says: with its own status,
+ * 405 with the right Allow, 501 for an unknown method, or 404 for an unknown target. */
 /* Tier: tsan */
 #include <stdio.h>
 #include <string.h>
@@ -143,7 +143,7 @@ TEST(every_method_of_every_target_answers_as_described)
 }
 
 /* What needs the store is 503 before it is open; everything else answers as ever. */
-TEST(only_what_needs_the_store_waits_for_it)
+TEST(only_routes_that_need_the_store_get_503_during_startup)
 {
 	struct api_fixture fixture;
 	struct api_request request;
@@ -203,7 +203,7 @@ static const struct {
 	{"/compact?full", "unknown-parameter"},
 };
 
-TEST(bad_targets_are_named)
+TEST(malformed_target_gets_400_with_its_problem)
 {
 	struct api_fixture fixture;
 

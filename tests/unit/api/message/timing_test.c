@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: who prefers server-timing is told what the request's time went into, as far as it came;
- * nobody else costs a look at the clock. */
+/* Promise: a request that prefers server-timing gets the duration of each phase that it reached.
+ * Other requests do not read the clock for this. */
 /* Tier: tsan */
 #include <regex.h>
 #include <stdio.h>
@@ -33,7 +33,7 @@ static void begin(struct api_fixture *fixture, const char *origins)
 	assert_int_equal(api_put(fixture, "/keys/k", "first"), 201);
 }
 
-TEST(times_are_told_as_far_as_it_came)
+TEST(server_timing_lists_the_phases_that_the_request_reached)
 {
 	static const struct {
 		const char *method;
@@ -75,7 +75,7 @@ TEST(times_are_told_as_far_as_it_came)
 	api_fixture_destroy(&fixture);
 }
 
-TEST(a_total_is_what_all_of_it_took)
+TEST(total_is_at_least_the_sum_of_the_phases)
 {
 	struct api_fixture fixture;
 	struct api_request request;
@@ -111,7 +111,7 @@ static unsigned long clock_reads(struct api_fixture *fixture, const char *target
 	return fault_env_calls(fixture->faults, FAULT_MONOTONIC_NS) - before;
 }
 
-TEST(who_does_not_ask_costs_no_look_at_the_clock)
+TEST(clock_is_not_read_unless_timing_is_requested)
 {
 	struct api_fixture fixture;
 
@@ -123,7 +123,7 @@ TEST(who_does_not_ask_costs_no_look_at_the_clock)
 	api_fixture_destroy(&fixture);
 }
 
-TEST(pages_of_other_origins_may_see_the_times)
+TEST(timing_allow_origin_is_sent_only_to_allowed_origins)
 {
 	struct api_fixture fixture;
 	struct api_request request;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: every byte string is the key of some target, an escape is decoded exactly once and by
- * length, and what is no target is refused. */
+/* Promise: every byte string is the key of some target. An escape is decoded exactly once, within
+ * the given length. A malformed target is refused. */
 /* Tier: asan */
 #include <stdlib.h>
 #include <string.h>
@@ -110,7 +110,7 @@ TEST(truncated_escape_is_not_read_beyond_its_end)
 	free(text);
 }
 
-TEST(every_byte_comes_back)
+TEST(percent_encoding_round_trips_every_byte)
 {
 	struct ary_buf encoded = {0}, storage = {0};
 	struct ary_bytes out;
@@ -173,7 +173,7 @@ static const struct splitting splittings[] = {
 	{TEXT("/a#b"), NULL, NULL, NULL},
 };
 
-TEST(targets_are_split)
+TEST(target_is_split_into_authority_path_and_query)
 {
 	for (size_t i = 0; i < sizeof(splittings) / sizeof(splittings[0]); i++) {
 		const struct splitting *row = &splittings[i];
@@ -191,7 +191,7 @@ TEST(targets_are_split)
 	}
 }
 
-TEST(dot_segments_are_seen)
+TEST(dot_segments_are_detected)
 {
 	static const char *const with[] = {".",	    "..",     "a/.", "a/..", "./a",  "../a",
 					   "a/./b", "a/../b", "/.",  "../",  "//..", "a//."};
@@ -206,7 +206,7 @@ TEST(dot_segments_are_seen)
 			fail_msg("%s", without[i]);
 }
 
-TEST(one_text_is_canonical)
+TEST(only_one_percent_encoding_is_canonical)
 {
 	static const char *const rows[][3] = {
 		/* Bytes, their canonical text, another text of them. */

@@ -25,7 +25,7 @@ EACH(setup, api_fixture_teardown);
 #define TEXT "Accept", "text/plain"
 #define KEY_40 "0123456789012345678901234567890123456789"
 
-TEST(the_response_is_that_of_a_list)
+TEST(response_has_the_format_of_a_list)
 {
 	API_EXPECT(*state,
 		   {"GET", "/keys?key=p/b+c&key=none&key=p/a&key=p%2Fb%20c&include=value", 200,

@@ -286,7 +286,7 @@ TEST(a_frozen_leader_comes_last_during_the_election)
 	assert_string_equal(network.received[0], "");
 }
 
-TEST(a_write_goes_on_only_if_it_had_no_effect)
+TEST(write_fails_over_only_if_it_had_no_effect)
 {
 	/* clang-format off */
 	const struct {
@@ -331,7 +331,7 @@ TEST(a_write_goes_on_only_if_it_had_no_effect)
 	}
 }
 
-TEST(a_head_goes_on_without_the_body_of_a_refusal)
+TEST(head_fails_over_although_the_error_has_no_body)
 {
 	network.nodes[0] = (struct node)PROBLEM("no-leader");
 	assert_string_equal(ask(ARY_HEAD), "ab");
@@ -368,7 +368,7 @@ TEST(the_address_that_worked_last_comes_first_in_any_map)
 	assert_string_equal(ask_shard(ARY_GET, reordered), "ca");
 }
 
-TEST(a_long_body_goes_on_only_while_it_is_whole)
+TEST(streamed_body_fails_over_only_while_it_can_be_resent)
 {
 	struct ary_upstream_request *outgoing = begin(ARY_PUT, shard());
 

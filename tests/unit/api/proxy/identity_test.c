@@ -49,7 +49,7 @@ static unsigned ask(struct api_fixture *fixture, const char *store, const char *
 	return status;
 }
 
-TEST(another_store_refuses_on_every_route_that_needs_it)
+TEST(wrong_store_id_gets_503_on_every_store_route)
 {
 	static const char *const rows[][2] = {
 		{"PUT", "/keys/a"},   {"GET", "/keys/a"},   {"DELETE", "/keys?prefix=a"},
@@ -110,7 +110,7 @@ TEST(a_malformed_header_is_refused)
 	assert_int_equal(ask(*state, "77", "x", NULL), 400);
 }
 
-TEST(a_stranger_learns_no_id)
+TEST(unauthorized_caller_does_not_learn_the_store_id)
 {
 	struct api_fixture *fixture = *state;
 	struct api_request request;

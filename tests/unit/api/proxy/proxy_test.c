@@ -265,7 +265,7 @@ TEST(paths_in_a_reply_are_those_of_this_store)
 	api_request_release(&request);
 }
 
-TEST(a_size_alone_is_proxied)
+TEST(proxied_head_and_304_keep_their_content_length)
 {
 	struct api_request request;
 
@@ -322,7 +322,7 @@ TEST(errors_say_what_happened)
 	assert_int_equal(network.destroyed, network.requests);
 }
 
-TEST(keys_in_several_stores)
+TEST(prefix_request_is_proxied_to_one_owner_and_gets_409_across_shards)
 {
 	struct api_request request;
 
@@ -371,7 +371,7 @@ TEST(an_owner_that_cannot_limit_a_request_is_not_used)
 	assert_int_equal(api_send(*state, "DELETE", "/keys?prefix=photos/"), 503);
 }
 
-TEST(only_writes_with_limits_carry_them)
+TEST(quota_is_forwarded_only_with_writes_that_it_limits)
 {
 	begin(*state);
 	set_tokens("anyone write - photos/ keys=2\nanyone write - photos/free/\n");

@@ -82,7 +82,7 @@ TEST(bursts_do_not_add_up)
 		assert_int_not_equal(run(2400, 0, true), ARY_CODEL_DROP);
 }
 
-TEST(patient_clients_are_no_overload)
+TEST(patient_clients_do_not_count_as_an_overload)
 {
 	assert_int_equal(run(60000, ARY_CODEL_LATE_MS - 1, false), ARY_CODEL_SERVE);
 	for (int i = 0; i < 100; i++)
@@ -99,7 +99,7 @@ TEST(a_pause_drops_nothing)
 	}
 }
 
-TEST(slow_items_are_no_pauses)
+TEST(slow_items_do_not_count_as_pauses)
 {
 	enum ary_codel_verdict verdict = ARY_CODEL_SERVE;
 

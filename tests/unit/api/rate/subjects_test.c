@@ -79,7 +79,7 @@ TEST(user_and_token_of_one_name_are_two_subjects)
 	atomic_fetch_sub(&token->requests, 1);
 }
 
-TEST(other_rate_gives_no_new_burst)
+TEST(changed_rate_gives_no_new_burst)
 {
 	assert_int_equal(send_writes("ann", ARY_SUBJECTS_BURST, 20), 0);
 	assert_int_equal(send_writes("ann", 1, 1), 1000);

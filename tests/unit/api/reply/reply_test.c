@@ -37,7 +37,7 @@ TEST(a_problem_gives_its_status_title_and_detail)
 	assert_string_equal(err.text, "a b [2J: c ");
 }
 
-TEST(what_is_no_problem_of_ours_goes_by_its_number)
+TEST(foreign_error_body_is_classified_by_its_status_code)
 {
 	static const char *const bodies[] = {
 		"",
@@ -76,7 +76,7 @@ static bool is_refusal(struct ary_bytes body)
 	return result;
 }
 
-TEST(partial_work_is_no_refusal)
+TEST(error_that_reports_partial_work_is_not_a_refusal)
 {
 	static const char *const others[] = {
 		"{\"type\":\"/problems/no-space\",\"line\":2}",
@@ -92,7 +92,7 @@ TEST(partial_work_is_no_refusal)
 }
 
 /* The part that is lost may report partial work. */
-TEST(a_reply_that_breaks_off_is_no_refusal)
+TEST(truncated_error_body_is_not_a_refusal)
 {
 	static const char body[] = "{\"type\":\"/problems/no-space\",\"status\":507,\"deleted\":3}";
 

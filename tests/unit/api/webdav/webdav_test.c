@@ -17,7 +17,7 @@ static int setup(void **state)
 
 EACH(setup, api_fixture_teardown);
 
-TEST(folders_are_never_found_and_always_made)
+TEST(propfind_gets_404_and_mkcol_gets_201)
 {
 	struct api_request request;
 
@@ -35,7 +35,7 @@ TEST(folders_are_never_found_and_always_made)
 	api_request_release(&request);
 }
 
-TEST(a_token_for_any_prefix_will_do)
+TEST(token_for_a_longer_prefix_may_access_parent_folders)
 {
 	api_rows_allow(*state, "write", "a/b/");
 	API_EXPECT(*state, {"PROPFIND", "/keys/a/", 404, NULL, API_TOKEN},
@@ -47,7 +47,7 @@ TEST(a_token_for_any_prefix_will_do)
 		   {"MKCOL", "/keys/a/b/", 403, NULL, API_TOKEN});
 }
 
-TEST_WITH(other_stores_name_the_option, api_fixture_setup, api_fixture_teardown)
+TEST_WITH(non_cache_store_gets_501_that_names_cache_bytes, api_fixture_setup, api_fixture_teardown)
 {
 	api_rows_allow(*state, "write", "");
 	API_EXPECT(*state, {"PROPFIND", "/keys/a/", 501, "--cache-bytes", API_TOKEN},

@@ -147,7 +147,7 @@ TEST(malformed_row_is_refused_with_its_first_line)
 	READS("key,value\n\xef\xbb\xbfkey,value\n", .line = 2, .error = "second file");
 }
 
-TEST(other_texts_are_no_table)
+TEST(text_without_a_key_column_is_not_detected_as_csv)
 {
 	assert_false(ary_csv_is_table(ary_bytes_of(""), NULL, NULL));
 	assert_false(ary_csv_is_table(ary_bytes_of("key=value\n"), NULL, NULL));

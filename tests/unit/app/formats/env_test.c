@@ -95,7 +95,7 @@ TEST(crlf_and_cr_are_newlines)
 	READS("A='b\r\nc\rd'\r\nB=1\rB=2\r", "A", "b\nc\nd", "B", "1", "B", "2");
 }
 
-TEST(what_dotenv_drops_or_guesses_is_refused_with_its_line)
+TEST(syntax_that_dotenv_drops_or_guesses_is_refused_with_its_line)
 {
 	expect_refused("A='\r\n'\r\nB=\"\\n\"\n\nsecret", 5, "not NAME=VALUE");
 	expect_refused("A:\n  B: secret", 1, "not NAME=VALUE");
@@ -133,7 +133,7 @@ TEST(only_a_leading_assignment_is_detected)
 		assert_false(ary_env_detect(ary_bytes_of(others[i])));
 }
 
-TEST(what_sh_would_read_differently_is_not_written)
+TEST(entries_that_sh_would_read_differently_are_not_written)
 {
 	const char *values[] = {"it's $x", "'`", "'\"", "'\\", "'\\n", "'\\\\a", "'\\\n", "\r"};
 	struct ary_buf text = {.size = 0};

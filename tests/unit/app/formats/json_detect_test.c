@@ -34,7 +34,7 @@ TEST(an_ordinary_object_is_json)
 	EXPECT("json", "{'a':1}");
 }
 
-TEST(a_key_field_means_records)
+TEST(key_option_selects_the_json_reader_for_json_input)
 {
 	assert_string_equal(detect("{`key`:`a`,`value`:`b`}", true), "json");
 	assert_string_equal(detect("[{`id`:", true), "json");
@@ -52,7 +52,7 @@ TEST(exports_are_known_by_their_own_fields_also_if_cut)
 	EXPECT("cloudflare", "{`a`:`b`}\n\nSuccess!\n");
 }
 
-TEST(an_ambiguous_text_is_refused_with_what_to_type)
+TEST(ambiguous_input_is_refused_with_a_hint)
 {
 	expect_hint("[{`key`:`a`,`value`:`test`}]", "--format consul for values in base64");
 	expect_hint("[{`key`:`a`,`value`:`test`,`flags`:[]}]", "--key key --value value");

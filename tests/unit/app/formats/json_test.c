@@ -67,7 +67,7 @@ TEST(a_record_without_a_usable_field_is_refused)
 	expect_refusal(records, "[[{`id`:1}]]", 1, "not a JSON object");
 }
 
-TEST(another_shape_is_refused_with_what_to_type)
+TEST(unsupported_shape_is_refused_with_a_hint)
 {
 	expect_refusal(records, "{`total`:1,`users`:[{`id`:1}]}", 1, "jq '.`users`'");
 	expect_refusal(members, "[{`id`:1}]", 1, "an array; add --key FIELD");

@@ -6,7 +6,7 @@
 #include "lib/settings.h"
 #include "lib/test.h"
 
-TEST(max_age_counts_within_bounds)
+TEST(max_age_is_clamped_to_the_bounds)
 {
 	static const struct {
 		const char *cache_control, *age;
@@ -40,7 +40,7 @@ TEST(max_age_counts_within_bounds)
 	}
 }
 
-TEST(no_header_leaves_the_bounds)
+TEST(random_cache_control_stays_within_the_bounds)
 {
 	static const char *const words[] = {"max-age", "=", ",", "\"",		" ",	   ";",
 					    "\\",      "0", "7", "99999999999", "no-cache"};

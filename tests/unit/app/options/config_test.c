@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a flag goes before the environment, and that before the default; every default is one
- * of its option's values; and what is not a value is refused with the name of what was wrong. */
+/* Promise: a flag overrides the environment, which overrides the default. Every default is a valid
+ * value of its option. An invalid value is refused with the option's name. */
 /* Tier: asan */
 #include <inttypes.h>
 #include <stdio.h>
@@ -114,7 +114,7 @@ static enum ary_status load_number(const struct ary_option *option, uint64_t num
 	return status;
 }
 
-TEST(ranges_are_closed_at_both_ends)
+TEST(option_ranges_include_both_bounds)
 {
 	size_t count;
 	const struct ary_option *options = ary_options(&count);
@@ -131,7 +131,7 @@ TEST(ranges_are_closed_at_both_ends)
 	}
 }
 
-TEST(flag_goes_before_environment_before_default)
+TEST(flag_overrides_environment_which_overrides_default)
 {
 	struct ary_config config;
 
@@ -204,7 +204,7 @@ TEST(last_of_a_repeated_option_counts)
 	ary_config_release(&config);
 }
 
-TEST(boolean_takes_a_value_only_behind_its_sign)
+TEST(boolean_takes_a_value_only_after_an_equals_sign)
 {
 	struct ary_config config;
 
@@ -220,7 +220,7 @@ TEST(boolean_takes_a_value_only_behind_its_sign)
 	ary_config_release(&config);
 }
 
-TEST(what_is_not_an_option_or_value_is_refused_by_name)
+TEST(unknown_option_or_invalid_value_is_refused_by_name)
 {
 	expect_refused(ARY_FOR_GET, "--nonsense k", "--nonsense");
 	expect_refused(ARY_FOR_GET, "-x k", "-x");
@@ -279,7 +279,7 @@ static void expect_store(const char *text, bool on_server, const char *dir, cons
 	ary_config_release(&config);
 }
 
-TEST(directory_or_server_is_what_the_nearest_word_names)
+TEST(dir_or_server_flag_overrides_the_environment)
 {
 	expect_store("k", false, "./data", NULL);
 	expect_store("k --server http://a", true, NULL, "http://a");
@@ -298,7 +298,7 @@ TEST(directory_or_server_is_what_the_nearest_word_names)
 	unsetenv("ARYAVARTH_DIR");
 }
 
-TEST(flags_to_no_effect_are_refused_and_variables_ignored)
+TEST(inapplicable_flags_are_refused_and_such_variables_ignored)
 {
 	expect_refused(ARY_FOR_SET, "k v --server http://a --durability never", "--durability");
 	expect_refused(ARY_FOR_SET, "k v --server http://a --max-value-bytes 1", "--max-value");
@@ -314,7 +314,7 @@ TEST(flags_to_no_effect_are_refused_and_variables_ignored)
 	unsetenv("ARYAVARTH_SERVER");
 }
 
-TEST(health_has_a_server_and_a_time_of_its_own)
+TEST(health_has_its_own_default_server_and_timeout)
 {
 	struct ary_config config;
 
@@ -348,7 +348,7 @@ TEST(an_address_without_a_default_may_be_missing)
 	ary_config_release(&config);
 }
 
-TEST(a_refused_address_is_not_repeated)
+TEST(refused_address_is_not_echoed)
 {
 	struct ary_config config;
 	struct ary_error err;
@@ -360,7 +360,7 @@ TEST(a_refused_address_is_not_repeated)
 	expect_refused(ARY_FOR_GET, "k --server=", "--server takes");
 }
 
-TEST(help_is_found_before_other_faults)
+TEST(help_wins_over_a_later_invalid_option)
 {
 	struct ary_config config;
 

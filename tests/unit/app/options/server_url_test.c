@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: an address is taken with a path, a port, IPv6 and credentials, and nothing else is; what
- * can be shown of it holds no credentials; and the path of a key has every byte of the key. */
+/* Promise: a server URL may have a path, a port, an IPv6 address and credentials, and nothing else.
+ * Its printable form has no credentials. The path of a key encodes every byte of the key. */
 /* Tier: asan */
 #include <string.h>
 
@@ -20,7 +20,7 @@ static void expect_base(const char *text, const char *base)
 	ary_server_url_release(&url);
 }
 
-TEST(addresses_are_taken_without_their_last_slashes)
+TEST(trailing_slashes_are_stripped)
 {
 	expect_base("http://127.0.0.1:8080", "http://127.0.0.1:8080");
 	expect_base("http://127.0.0.1:8080/", "http://127.0.0.1:8080");
@@ -43,7 +43,7 @@ TEST(a_host_and_port_are_enough)
 	expect_base("8080", "http://127.0.0.1:8080");
 }
 
-TEST(credentials_are_kept_apart)
+TEST(credentials_are_split_from_the_base_url)
 {
 	struct ary_server_url url;
 
@@ -60,7 +60,7 @@ TEST(credentials_are_kept_apart)
 	ary_server_url_release(&url);
 }
 
-TEST(other_texts_are_refused_and_not_shown)
+TEST(invalid_urls_are_refused_without_echoing_secrets)
 {
 	static const char *const texts[] = {
 		"",
@@ -118,7 +118,7 @@ static void expect_path(struct ary_bytes key, const char *path)
 	ary_buf_release(&out);
 }
 
-TEST(paths_hold_every_byte_of_the_key)
+TEST(key_path_percent_encodes_special_bytes)
 {
 	static const char odd[] = "a\0b%\xff\xc3\xa4+ ?#&=\n";
 
@@ -132,7 +132,7 @@ TEST(paths_hold_every_byte_of_the_key)
 		    "/keys/a%00b%25%FF%C3%A4%2B%20%3F%23%26%3D%0A");
 }
 
-TEST(keys_that_others_would_rewrite_go_another_way)
+TEST(keys_with_dot_segments_use_the_base64_path)
 {
 	static const char *const cases[][2] = {
 		{".", "/keys-b64/Lg"},
@@ -167,7 +167,7 @@ static void expect_list(const char *text, const char *wanted)
 	ary_address_set_release(&list);
 }
 
-TEST(a_comma_divides_only_before_a_scheme_or_in_plain_text)
+TEST(comma_splits_addresses_but_not_paths_or_passwords)
 {
 	static const char *const refused[] = {
 		"",

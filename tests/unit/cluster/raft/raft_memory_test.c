@@ -43,13 +43,13 @@ static int prepare(void **state)
 
 GROUP(prepare, NULL);
 
-TEST(without_memory_the_process_ends)
+TEST(failed_allocation_ends_the_process)
 {
 	assert_true(can_get(1000));
 	assert_false(can_get(SIZE_MAX / 4));
 }
 
-TEST(blocks_keep_what_they_have)
+TEST(calloc_zeroes_and_realloc_preserves_contents)
 {
 	char *text = raft_calloc(2, 3);
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: what libraft wants to say arrives at another node's libraft as it was said. */
+/* Promise: libraft's messages reach another node's libraft unchanged. */
 /* Tier: asan */
 #include <stdlib.h>
 #include <string.h>
@@ -29,7 +29,7 @@ static struct ary_raft_message carry(const struct raft_message *from, uint64_t p
 	return arrived;
 }
 
-TEST(votes_arrive)
+TEST(request_vote_round_trips)
 {
 	const struct raft_message sent = {.type = RAFT_REQUEST_VOTE,
 					  .server_id = 5,
@@ -52,7 +52,7 @@ TEST(votes_arrive)
 	assert_true(got.request_vote.disrupt_leader && got.request_vote.pre_vote);
 }
 
-TEST(results_arrive)
+TEST(vote_and_append_results_round_trip)
 {
 	const struct raft_message vote = {.type = RAFT_REQUEST_VOTE_RESULT,
 					  .server_id = 5,
@@ -89,7 +89,7 @@ TEST(results_arrive)
 	assert_int_equal(got.append_entries_result.capacity, 6);
 }
 
-TEST(a_leadership_transfer_arrives)
+TEST(timeout_now_round_trips)
 {
 	const struct raft_message sent = {
 		.type = RAFT_TIMEOUT_NOW,
@@ -105,7 +105,7 @@ TEST(a_leadership_transfer_arrives)
 	assert_int_equal(got.timeout_now.last_log_term, 7);
 }
 
-TEST(records_arrive_with_their_terms)
+TEST(append_entries_round_trips_with_its_terms)
 {
 	static const uint64_t terms[] = {8, 8, 9};
 	const struct raft_message sent = {.type = RAFT_APPEND_ENTRIES,

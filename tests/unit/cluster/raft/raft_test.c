@@ -112,7 +112,7 @@ TEST(nodes_agree_and_catch_up)
 	}
 }
 
-TEST(each_mistake_is_found)
+TEST(simulation_detects_each_injected_bug)
 {
 	struct sim_cluster_stats stats = {.catch_up_ms_max = 0};
 

@@ -71,7 +71,7 @@ static bool gets_snapshot(uint64_t last, uint64_t trimmed, uint64_t seq)
 	return node.snapshot_seq > 0;
 }
 
-TEST(follower_goes_on_beyond_the_wrap)
+TEST(follower_replicates_beyond_32_bit_indexes)
 {
 	struct stub_node node = old_node();
 	struct ary_raft *consensus = stub_driver_start(&node, ARY_MEMBER_VOTER);
@@ -85,7 +85,7 @@ TEST(follower_goes_on_beyond_the_wrap)
 	ary_raft_stop(consensus);
 }
 
-TEST(leader_goes_on_beyond_the_wrap)
+TEST(leader_replicates_beyond_32_bit_indexes)
 {
 	struct stub_node node = old_node();
 	struct ary_raft *consensus = stub_driver_start(&node, ARY_MEMBER_VOTER);

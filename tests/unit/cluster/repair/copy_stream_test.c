@@ -186,14 +186,14 @@ TEST(a_long_file_is_confirmed_in_several_frames)
 	assert_int_equal(receiver.kept_bytes, bytes - 1);
 }
 
-TEST(a_transfer_of_an_older_version_has_no_plan)
+TEST(copy_from_an_older_version_works_without_resume_support)
 {
 	can_resume = false;
 	expect_durable_copy();
 	assert_int_equal(receiver.total_bytes, 0);
 }
 
-TEST(wrong_files_make_room_before_the_first_write)
+TEST(mismatched_files_are_deleted_before_the_first_write)
 {
 	target.volume_bytes = segments[0].bytes + segments[1].bytes;
 	hold(2, target.volume_bytes, 0);

@@ -113,7 +113,7 @@ static void put_node(void)
 	PUT_LOG("0.log", LOG(1, 0, 1), SET(2), TERM(3, 2), MARK(3, 3), SET(4), SET(5));
 }
 
-TEST(a_new_log_follows_a_sealed_one)
+TEST(tail_is_restored_into_a_new_segment_after_a_sealed_one)
 {
 	put_node();
 	assert_int_equal(keep(3), 4);
@@ -123,7 +123,7 @@ TEST(a_new_log_follows_a_sealed_one)
 }
 
 /* The first node of a cluster may merge its segments before there has been a leader. */
-TEST(the_first_term_needs_no_line)
+TEST(tail_of_the_first_term_is_restored_without_a_term_record)
 {
 	PUT_LOG("0.log", LOG(1, 0, 1), SET(2), MARK(2, 2), SET(3));
 	assert_int_equal(keep(2), 3);
@@ -132,7 +132,7 @@ TEST(the_first_term_needs_no_line)
 	ASSERT_LOG("1.log", LOG(2, 1, 1), SET(3));
 }
 
-TEST(a_copy_may_have_more)
+TEST(nothing_is_appended_to_a_copy_that_already_has_the_tail)
 {
 	put_node();
 	/* Records that are not known to be committed are kept, because they show who was the
@@ -143,7 +143,7 @@ TEST(a_copy_may_have_more)
 	ASSERT_LOG("0.log", LOG(1, 0, 1), SET(2), TERM(3, 2), SET(4), SET(5), SET(6), MARK(6, 6));
 }
 
-TEST(the_last_record_says_how_much_a_copy_needs)
+TEST(copy_that_ends_before_the_kept_tail_is_refused)
 {
 	PUT_LOG("0.log", LOG(1, 0, 1), SET(2), TERM(3, 2), SET(4), SET(5), MARK(5, 5));
 	assert_int_equal(keep(9), 5);
@@ -155,7 +155,7 @@ TEST(the_last_record_says_how_much_a_copy_needs)
 }
 
 /* A compaction has dropped seq 5. */
-TEST(a_dropped_last_record_says_it_too)
+TEST(copy_that_lacks_a_compacted_last_record_is_refused)
 {
 	const struct ary_surviving_tail surviving_tail = {.first = 5, .last = 5, .committed = 5};
 	struct ary_surviving_tail kept;
@@ -180,7 +180,7 @@ TEST(a_dropped_last_record_says_it_too)
 
 /* Another node has been the leader since, and did not have seq 4. After that leader's records, seq
  * 5 would seem to be of its term. */
-TEST(replaced_records_are_not_added)
+TEST(records_overwritten_by_a_later_leader_are_not_restored)
 {
 	put_node();
 	assert_int_equal(keep(4), 4);
@@ -204,7 +204,7 @@ TEST(an_unfinished_batch_is_not_kept)
 }
 
 /* In segments from before the cluster, lines without data have seqs of their own. */
-TEST(a_store_from_before_the_cluster_is_no_damage)
+TEST(tail_is_restored_in_a_store_that_predates_the_cluster)
 {
 	PUT_LOG("0.log",
 		"{\"seq\":1,\"time\":1,\"cmd\":\"Log\",\"version\":1,\"log\":0,"
@@ -218,7 +218,7 @@ TEST(a_store_from_before_the_cluster_is_no_damage)
 }
 
 /* Nobody can tell whether seq 5 follows what the others have now. */
-TEST(a_gap_after_what_is_committed_loses_the_end)
+TEST(gap_after_the_commit_index_makes_the_tail_incomplete)
 {
 	struct ary_surviving_tail surviving_tail;
 
@@ -234,7 +234,7 @@ static void put_node_with_jump(void)
 		SET(5000000001));
 }
 
-TEST(a_kept_jump_follows_the_copy)
+TEST(kept_revision_jump_is_appended_to_the_copy)
 {
 	put_node_with_jump();
 	assert_int_equal(keep(3), 4);
@@ -246,7 +246,7 @@ TEST(a_kept_jump_follows_the_copy)
 		   SET(5000000001));
 }
 
-TEST(a_copy_may_end_with_the_kept_jump)
+TEST(revision_jump_already_in_the_copy_is_not_repeated)
 {
 	put_node_with_jump();
 	assert_int_equal(keep(5000000000), 4);
@@ -257,7 +257,7 @@ TEST(a_copy_may_end_with_the_kept_jump)
 }
 
 /* The next leader lacked the Jump, and has used a seq of its gap. */
-TEST(a_replaced_jump_is_not_added)
+TEST(revision_jump_overwritten_by_a_later_leader_is_not_restored)
 {
 	put_node_with_jump();
 	assert_int_equal(keep(4), 4);
@@ -267,7 +267,7 @@ TEST(a_replaced_jump_is_not_added)
 }
 
 /* The next leader has jumped to the same seq. */
-TEST(records_after_another_jump_are_not_added)
+TEST(records_are_not_restored_after_the_jump_of_another_leader)
 {
 	put_node_with_jump();
 	assert_int_equal(keep(5000000000), 4);
@@ -277,7 +277,7 @@ TEST(records_after_another_jump_are_not_added)
 		   MARK(5000000000, 5000000000));
 }
 
-TEST(a_lost_line_around_a_jump_loses_the_end)
+TEST(lost_record_around_a_jump_makes_the_tail_incomplete)
 {
 	static const char *const damaged[][LINES_MAX] = {
 		{LOG(1, 0, 1), SET(2), MARK(2, 2), JUMP(5000000000, 3), SET(5000000001)},
@@ -295,7 +295,7 @@ TEST(a_lost_line_around_a_jump_loses_the_end)
 }
 
 /* A compaction makes a segment shorter than WATERMARK says. */
-TEST(a_merge_at_the_end_is_no_damage)
+TEST(compacted_last_segment_leaves_the_tail_complete)
 {
 	struct ary_surviving_tail surviving_tail;
 
@@ -307,7 +307,7 @@ TEST(a_merge_at_the_end_is_no_damage)
 }
 
 /* Each bit is flipped, and the file is cut off at each byte, also between two lines. */
-TEST(damage_of_kept_is_found)
+TEST(any_bit_flip_or_truncation_of_the_kept_file_is_detected)
 {
 	struct ary_surviving_tail kept;
 
@@ -348,7 +348,7 @@ static enum ary_status keep_and_add(unsigned long n, bool *has_failed_out)
 	return status;
 }
 
-TEST(no_memory_is_told)
+TEST(keep_and_restore_report_out_of_memory)
 {
 	unsigned long n = 0;
 	bool has_failed = true;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: messages that wait together are handled as one if that means the same, and in their
- * order otherwise. With a memory cap, entries wait until earlier ones are handled. */
+/* Promise: queued messages are merged if that keeps their meaning, and are handled in order
+ * otherwise. With a memory cap, entries wait until earlier ones are handled. */
 /* Tier: asan */
 #include <string.h>
 
@@ -70,7 +70,7 @@ static void expect(uint64_t seq, const char *lines, uint64_t committed)
 	ary_inbox_finish(&inbox, inbound);
 }
 
-TEST(records_in_a_row_are_taken_together)
+TEST(consecutive_appends_are_merged)
 {
 	put(make(4, 2, 3));
 	put(make(6, 1, 6));
@@ -80,7 +80,7 @@ TEST(records_in_a_row_are_taken_together)
 	assert_null(ary_inbox_take(&inbox));
 }
 
-TEST(a_gap_stays_one)
+TEST(appends_with_a_gap_or_overlap_are_not_merged)
 {
 	put(make(4, 1, 3));
 	put(make(6, 1, 3));
@@ -90,7 +90,7 @@ TEST(a_gap_stays_one)
 	expect(6, "7\n", 3);
 }
 
-TEST(other_messages_keep_their_position)
+TEST(votes_new_terms_and_membership_changes_are_not_merged_or_reordered)
 {
 	struct ary_inbound_message *vote = make(9, 0, 0);
 	struct ary_inbound_message *next_term = make(6, 1, 3);
@@ -114,7 +114,7 @@ TEST(other_messages_keep_their_position)
 }
 
 /* A Jump has one line, but its `count` is the distance in seqs. */
-TEST(a_jump_stays_alone)
+TEST(revision_jump_is_not_merged)
 {
 	const uint64_t seq = 5 + ARY_SEQ_JUMP_MIN;
 	struct ary_inbound_message *jump = make(5, 1, 3);
@@ -134,7 +134,7 @@ TEST(a_jump_stays_alone)
 
 /* A node makes a commit hint when it learns the commit index in another way than by
  * AppendEntries. */
-TEST(a_hint_beyond_the_records_loses_none)
+TEST(merging_a_commit_hint_loses_no_entries)
 {
 	struct ary_inbound_message *hint = make(20, 0, 20);
 
@@ -145,7 +145,7 @@ TEST(a_hint_beyond_the_records_loses_none)
 	expect(4, "5\n6\n", 20);
 }
 
-TEST(what_is_taken_together_has_a_limit)
+TEST(merged_appends_have_a_size_limit)
 {
 	for (uint64_t seq = 1; seq <= 2; seq++) {
 		struct ary_inbound_message *inbound = make(seq, 1, 0);
@@ -164,7 +164,7 @@ TEST(what_is_taken_together_has_a_limit)
 	}
 }
 
-TEST(what_is_put_back_comes_next)
+TEST(message_that_is_put_back_is_taken_next)
 {
 	put(make(4, 1, 3));
 	ary_inbox_put_back(&inbox, ary_inbox_take(&inbox));
@@ -182,7 +182,7 @@ static uint64_t limit_memory(void)
 	return ary_memory_cap(ARY_MEMORY_PEERS) / 2;
 }
 
-TEST(entries_fit_within_the_cap_or_alone)
+TEST(entries_over_the_memory_cap_are_admitted_only_to_an_empty_inbox)
 {
 	put(make(4, 1, 3));
 	assert_true(ary_inbox_wait_for_room(&inbox, LARGE_BYTES, 1));
@@ -236,7 +236,7 @@ TEST(pings_do_not_split_entries_and_keep_their_flags)
 	ary_inbox_finish(&inbox, all);
 }
 
-TEST(a_ping_neither_swallows_a_commit_hint_nor_vouches_for_it)
+TEST(ping_is_not_merged_with_a_commit_hint)
 {
 	struct ary_inbound_message *hint = make(9, 0, 9);
 

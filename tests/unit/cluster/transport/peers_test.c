@@ -32,7 +32,7 @@ struct node {
 	_Atomic size_t failed_reads;
 	_Atomic size_t growths; /* frames that were longer than the one before */
 	size_t forgotten;	/* how many peers it has forgotten */
-	_Atomic int stage;	/* see replies_end_before_the_connections */
+	_Atomic int stage;	/* see stop_lets_a_running_handler_send_its_reply */
 };
 
 enum { STAGE_NONE, STAGE_ASKED, STAGE_REPLIES, STAGE_REPLIED, STAGE_PAUSES };
@@ -247,7 +247,7 @@ TEST(frames_that_are_sent_at_once_keep_their_order)
 }
 
 /* A node that stops while it handles a peer's message still has the connections for the reply. */
-TEST(replies_end_before_the_connections)
+TEST(stop_lets_a_running_handler_send_its_reply)
 {
 	struct node nodes[NODES] = {{.stage = STAGE_NONE}, {.stage = STAGE_ASKED}};
 
@@ -393,7 +393,7 @@ static void send_by_hand(struct ary_link *link, enum ary_frame_kind kind, const 
 }
 
 /* The thread of the earlier one may be slower. It still brings the last replies. */
-TEST(the_last_connection_counts)
+TEST(newest_connection_of_a_peer_replaces_the_earlier_one)
 {
 	struct node node = {.stage = STAGE_NONE};
 	const struct ary_peers_options options = options_of(&node, 1);

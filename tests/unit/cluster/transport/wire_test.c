@@ -83,7 +83,7 @@ static void assert_same(const struct ary_raft_message *a, const struct ary_raft_
 	assert_int_equal(a->members, b->members);
 }
 
-TEST(messages_come_back)
+TEST(raft_messages_round_trip)
 {
 	struct ary_buf frame = {0};
 	struct ary_raft_message message;
@@ -103,7 +103,7 @@ TEST(messages_come_back)
 	ary_buf_release(&frame);
 }
 
-TEST(half_a_message_is_refused)
+TEST(truncated_message_is_refused)
 {
 	struct ary_buf frame = {0};
 	struct ary_raft_message message;
@@ -155,7 +155,7 @@ TEST(a_term_that_cannot_be_stored_is_refused)
 }
 
 /* After something is missing, nothing is read any more. */
-TEST(a_text_beyond_the_end_is_refused)
+TEST(string_length_beyond_the_frame_is_refused)
 {
 	static const uint64_t sizes[] = {4, UINT64_C(1) << 32, UINT64_MAX};
 

@@ -131,7 +131,7 @@ static void expect_write(const struct ary_write *actual, const struct ary_write 
 	expect_set(&actual->if_none_match, &expected->if_none_match);
 }
 
-TEST(writes_come_back)
+TEST(writes_round_trip)
 {
 	static struct made made;
 
@@ -153,7 +153,7 @@ TEST(writes_come_back)
 	}
 }
 
-TEST(membership_changes_come_back)
+TEST(membership_changes_round_trip)
 {
 	const struct ary_membership_request change = {
 		ARY_MEMBER_REPLACE,
@@ -175,7 +175,7 @@ TEST(membership_changes_come_back)
 	ary_buf_release(&text);
 }
 
-TEST(updates_and_their_results_come_back)
+TEST(updates_and_their_results_round_trip)
 {
 	struct ary_update update = {ARY_UPDATE_MERGE, -5, INT64_MIN, 7, .sets_ttl = true};
 	struct ary_write write = {.op = ARY_WRITE_UPDATE, .update = &update, .ttl_ms = 9};
@@ -242,7 +242,7 @@ TEST(an_update_shares_a_batch_only_with_one_check_after_it)
 }
 
 /* An earlier version refuses ops that it does not know, and ignores what follows a write. */
-TEST(writes_of_a_move_come_back_and_have_another_op)
+TEST(writes_of_a_move_round_trip_with_a_distinct_opcode)
 {
 	static const char text_of_step[] = "{\"p/\":{\"state\":\"here\",\"to\":\"http://b\"}}";
 	struct ary_placement_step step;
@@ -275,7 +275,7 @@ TEST(writes_of_a_move_come_back_and_have_another_op)
 }
 
 /* Nodes with an earlier version do not say who wrote. */
-TEST(half_a_write_is_refused)
+TEST(truncated_write_is_refused)
 {
 	static struct made made;
 	struct ary_buf text = {0};
@@ -299,7 +299,7 @@ TEST(half_a_write_is_refused)
 }
 
 /* Changes some bytes. What can be read then is a write that could have been sent. */
-TEST(other_bytes_do_no_harm)
+TEST(corrupted_bytes_are_refused_or_decode_to_a_valid_write)
 {
 	static const uint64_t odd[] = {0, 1, 255, UINT64_C(1) << 32, UINT64_MAX, UINT64_MAX / 8};
 	static struct made made;
@@ -401,7 +401,7 @@ static void copy_request(const struct made *made, struct made *asked)
 		asked->writes[i].batch_next = &asked->writes[i + 1];
 }
 
-TEST(results_come_back)
+TEST(results_round_trip)
 {
 	static struct made asked;
 	static struct made answered;
@@ -441,7 +441,7 @@ TEST(results_of_other_writes_are_refused)
 	ary_buf_release(&text);
 }
 
-TEST(the_position_in_a_pipeline_comes_back)
+TEST(pipeline_position_round_trips)
 {
 	const struct ary_write write = {.op = ARY_WRITE_SET, .position = 7};
 	struct ary_decoded_write read;

@@ -140,7 +140,7 @@ static void ask(struct scene *scene, enum ary_method method, const char *body,
 	scene->upstream->destroy(outgoing);
 }
 
-TEST(a_request_arrives_as_it_is)
+TEST(request_and_response_are_relayed_unchanged)
 {
 	struct scene scene;
 	struct ary_upstream_request *outgoing;
@@ -228,7 +228,7 @@ static void expect_plain_get(struct scene *scene, struct scene *to)
 	scene->upstream->destroy(outgoing);
 }
 
-TEST(a_request_has_nothing_of_the_one_before)
+TEST(no_state_leaks_from_the_previous_request)
 {
 	struct scene scene, other;
 
@@ -330,7 +330,7 @@ TEST(an_idle_connection_that_closes_is_not_polled)
 	end(&scene);
 }
 
-TEST(bodies_go_in_chunks)
+TEST(body_of_unknown_length_is_streamed_in_chunks)
 {
 	struct scene scene;
 	struct ary_upstream_request *outgoing;
@@ -436,7 +436,7 @@ TEST(each_read_is_retried_on_a_dead_connection)
 	end(&scene);
 }
 
-TEST(nobody_listens)
+TEST(refused_connection_is_an_io_error_that_names_the_address)
 {
 	struct scene scene;
 	struct ary_upstream_request *outgoing;
@@ -455,7 +455,7 @@ TEST(nobody_listens)
 	end(&scene);
 }
 
-TEST(silence_ends)
+TEST(request_to_a_silent_server_ends_by_timeout_or_shutdown)
 {
 	struct scene scene;
 	struct ary_upstream_request *outgoing;

@@ -71,7 +71,7 @@ static void await_answer(const char *name, const char *expected)
 		assert_true(ary_monotonic_ms(ary_env_posix()) < end_ms);
 }
 
-TEST(an_address_stays_until_the_name_changes_or_goes)
+TEST(cached_address_is_kept_until_dns_changes_or_drops_the_name)
 {
 	answer_with("127.0.0.1", 0);
 	assert_true(resolves_to("a.invalid", "127.0.0.1"));
@@ -202,17 +202,17 @@ static void expect_late_answer_to_serve(const char *name, bool (*get)(const char
 	stub_end(stub);
 }
 
-TEST(a_late_answer_serves_the_proxy)
+TEST(late_dns_answer_serves_later_proxied_requests)
 {
 	expect_late_answer_to_serve("proxied.invalid", get_proxied);
 }
 
-TEST(a_late_answer_serves_blocking_requests)
+TEST(late_dns_answer_serves_later_blocking_requests)
 {
 	expect_late_answer_to_serve("blocking.invalid", get_blocking);
 }
 
-TEST(a_proxy_of_the_environment_gets_the_name)
+TEST(http_proxy_gets_the_unresolved_host_name)
 {
 	struct stub *stub = stub_start(answer, NULL);
 	char proxy[64];

@@ -43,7 +43,7 @@ static unsigned turns_until_done(size_t i)
 	return turns;
 }
 
-TEST(a_storm_of_resumes_ends_one_after_the_other)
+TEST(equal_catch_ups_finish_one_after_the_other)
 {
 	for (size_t i = 0; i < STORM; i++)
 		arrive(i, FAR_SEQ, LONG_TURNS);
@@ -72,7 +72,7 @@ TEST(a_short_resume_overtakes_catch_ups_of_unknown_length)
 	assert_in_range(turns_until_done(STORM), 1, 2);
 }
 
-TEST(first_syncs_that_prove_long_make_way)
+TEST(long_first_syncs_yield_to_a_new_one)
 {
 	for (size_t i = 0; i < STORM; i++)
 		arrive(i, 0, 1000);

@@ -90,7 +90,7 @@ TEST(timers_fire_in_time)
 }
 
 /* The clock jumps, as after the host was suspended. */
-TEST(long_pause_fires_all)
+TEST(clock_jump_fires_every_timer_once)
 {
 	struct ary_timer timer = {0};
 	struct ary_timer_wheel *timers = malloc(sizeof(*timers));

@@ -345,7 +345,7 @@ static uint64_t cpu_ms(void)
 
 /* If a change cannot be read, a client that needs it is cut off, and can go on once it can be read.
  * A client that does not need it stays. Neither takes the processor meanwhile. */
-TEST(change_that_cannot_be_read_cuts_off)
+TEST(unreadable_change_disconnects_only_watchers_that_need_it)
 {
 	enum { CPU_MS_MAX = 300 };
 	const struct fault fault = {.kind = FAULT_FILE_READ, .nth = 1, .forever = true};
@@ -403,7 +403,7 @@ static int count_lines(int fd)
 
 /* Many clients follow prefixes of one key. The server must not copy a long value for all of them at
  * once: that would be more than the bytes in flight, and clients would be cut off. */
-TEST(long_value_reaches_many_prefixes)
+TEST(long_value_reaches_many_watchers_within_the_memory_budget)
 {
 	enum { PREFIXES = 40, BYTES = 600 * 1024, FLIGHT_BYTES = 16 * 1024 * 1024 };
 	struct fixture *fixture = ary_alloc(sizeof(*fixture));

@@ -132,7 +132,7 @@ static void leave(struct pair pair, uint64_t others)
 	await_watchers(others);
 }
 
-TEST(a_backup_has_a_wide_pair_until_its_end)
+TEST(backup_has_a_large_socket_buffer_until_it_ends)
 {
 	start(TIMEOUT_MS);
 	struct pair backup = begin_reply(false);
@@ -143,7 +143,7 @@ TEST(a_backup_has_a_wide_pair_until_its_end)
 	leave(backup, 0);
 }
 
-TEST(a_watch_keeps_a_narrow_pair)
+TEST(watch_keeps_a_small_socket_buffer)
 {
 	start(TIMEOUT_MS);
 	struct pair watch = begin_reply(true);
@@ -152,7 +152,7 @@ TEST(a_watch_keeps_a_narrow_pair)
 	leave(watch, 0);
 }
 
-TEST(a_third_backup_gets_a_wide_pair_only_when_a_client_leaves)
+TEST(third_backup_gets_a_large_buffer_only_when_another_disconnects)
 {
 	start(TIMEOUT_MS);
 	struct pair first = begin_reply(false);
@@ -168,7 +168,7 @@ TEST(a_third_backup_gets_a_wide_pair_only_when_a_client_leaves)
 	leave(third, 0);
 }
 
-TEST(wide_and_narrow_pairs_leave_the_timeout_to_the_tls_thread)
+TEST(stalled_tls_streams_are_not_timed_out_by_the_watchers_thread)
 {
 	start(100);
 	struct pair backup = begin_reply(false);

@@ -26,7 +26,7 @@ static void add_certificate(struct ary_buf *text)
 	certificate_release(&ca);
 }
 
-TEST(a_bundle_is_whole_only_between_certificates)
+TEST(truncated_or_damaged_certificate_invalidates_the_bundle)
 {
 	struct ary_buf text = {0};
 

@@ -49,7 +49,7 @@ static struct ary_tls_files files_of(const struct certificate *certificate)
 	};
 }
 
-TEST(right_files_are_taken)
+TEST(matching_certificate_and_key_are_accepted)
 {
 	struct fixture *fixture = *state;
 	struct ary_tls_files files = files_of(&fixture->own);

@@ -61,7 +61,7 @@ static int count_key(gnutls_session_t session, unsigned type, unsigned when, uns
 
 /* ---- The tests ---- */
 
-TEST(ends_are_relayed_both_ways)
+TEST(eof_is_relayed_in_both_directions)
 {
 	struct tls_fixture *fixture = *state;
 	struct tls_client client;
@@ -230,7 +230,7 @@ static uint64_t processor_ms(void)
 	return (uint64_t)time.tv_sec * 1000 + (uint64_t)time.tv_nsec / 1000000;
 }
 
-TEST(half_a_handshake_costs_nothing)
+TEST(stalled_handshakes_use_no_cpu_and_block_no_client)
 {
 	struct tls_fixture *fixture = *state;
 	struct tls_client client;
@@ -269,7 +269,7 @@ TEST(http_without_tls_gets_an_answer)
 	wire_close(fd);
 }
 
-TEST(new_identity_is_for_new_connections)
+TEST(reloaded_certificate_applies_only_to_new_connections)
 {
 	static const struct tls_client_options wanted = {.name = "next"};
 	struct tls_fixture *fixture = *state;
