@@ -28,7 +28,7 @@ cat random plain >too-long
 status=0
 "$aryavarth" set big - --max-value-bytes 1048576 <too-long 2>err || status=$?
 check "a value over the limit is refused" [ $status -eq 2 ]
-check "and the limit is named" grep -q 1048576 err
+check "the error names the limit" grep -q 1048576 err
 
 # From a pipe, too.
 printf 'by a pipe' | "$aryavarth" set piped - || fail "set from a pipe"
@@ -54,6 +54,6 @@ done
 # A standard input that cannot be read is an error, and nothing is stored.
 status=0
 "$aryavarth" set unread - <&- 2>err || status=$?
-check "closed standard input" [ $status -eq 3 ]
+check "closed standard input exits with 3" [ $status -eq 3 ]
 expect 1 get unread
 finish

@@ -54,11 +54,12 @@ check "only the history has the key" [ "$(cat storea/logs/*.log | count precious
 refused 3 'add --become-cache' --cache-bytes 1M
 expect 0 set precious 1 --dir storea
 start a --cache-bytes 1M --become-cache
-check "the start says so" grep -q 'event=cache .*this store evicts' loga
-check "/stats says so" [ "$(stat_of cache_bytes) $(stat_of durability)" = "1048576 interval" ]
+check "the log announces eviction" grep -q 'event=cache .*this store evicts' loga
+check "/stats has the cache's size and durability" \
+	[ "$(stat_of cache_bytes) $(stat_of durability)" = "1048576 interval" ]
 for option in '"history":0,' '"tombstone-seconds":0,' '"compact-stale-bytes":131072,' \
 	'"rotate-bytes":32768,' '"merge-bytes-max":65536,'; do
-	check "the default $option" grep -qF "$option" storea/OPTIONS
+	check "a cache defaults to $option" grep -qF "$option" storea/OPTIONS
 done
 
 # ---- The largest value ----
@@ -102,7 +103,7 @@ done
 command curl "$@" -fs -o /dev/null "$url_a/keys/get" >/dev/null || fail "a hot key is evicted"
 ask 200 "$url_a/keys/far/1"
 ask 200 "$url_a/metrics"
-check "the metric counts" grep -q '^aryavarth_cache_evictions_total [1-9]' body
+check "the metrics count evictions" grep -q '^aryavarth_cache_evictions_total [1-9]' body
 check "no history is kept" [ "$(stat_of history_bytes)" = 0 ]
 
 # ---- Commands neither evict nor unmark ----
@@ -112,7 +113,7 @@ expect 0 compact --dir storea
 expect 0 verify --dir storea
 check "segments stay small" [ -z "$(find storea/logs -size +1000k)" ]
 expect 0 salvage storea salvaged
-check "a salvaged copy is no cache" [ ! -e salvaged/CACHE ]
+check "a salvaged store is not a cache" [ ! -e salvaged/CACHE ]
 
 # ---- Uploads that together exceed the cache, and an import ----
 start a --cache-bytes 12M --max-value-bytes 1G --durability never
@@ -136,7 +137,7 @@ stop TERM a
 # ---- A server without the option ends the cache ----
 start a
 check "the marker is gone" [ ! -e storea/CACHE ]
-check "/stats says so" [ "$(stat_of cache_bytes)" = 0 ]
+check "/stats reports no cache" [ "$(stat_of cache_bytes)" = 0 ]
 stop TERM a
 refused 3 'add --become-cache' --cache-bytes 1M
 finish

@@ -34,7 +34,8 @@ each --server "${down#*//},${server_url#*//}"
 
 # A stream that no node has read yet goes to the next address, whole.
 head -c 3000000 /dev/urandom >large
-check "set from a pipe" sh -c "cat large | '$aryavarth' set b/large - --server $down,$server_url"
+check "set from a pipe skips a dead address" \
+	sh -c "cat large | '$aryavarth' set b/large - --server $down,$server_url"
 expect 0 get b/large --server "$down,$server_url"
 check "the value is whole" cmp large out
 expect 3 get b/large --server "$down,${down%1}2"

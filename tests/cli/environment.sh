@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: a flag goes before the environment, and that before the default, for real stores too.
+# Promise: a flag overrides an environment variable, which overrides the default.
 # Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
@@ -16,7 +16,7 @@ assert_stdout 'flag'
 check "the default was not used" [ ! -e data ]
 ARYAVARTH_DIR=
 expect 0 set where default
-check "an empty variable is none" [ -d data/logs ]
+check "an empty variable counts as unset" [ -d data/logs ]
 unset ARYAVARTH_DIR
 expect 0 get where
 assert_stdout 'default'

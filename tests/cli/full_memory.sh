@@ -17,15 +17,15 @@ done >lines
 expect 0 import lines --max-key-bytes 4K
 expect 0 export
 mv out exported
-equals "exported keys" "$(count Set exported)" 4000
+equals "the number of exported keys" "$(count Set exported)" 4000
 
 expect 0 list --memory-bytes 32M
-equals "listed keys" "$(count ^k/ out)" 4000
+equals "the number of listed keys" "$(count ^k/ out)" 4000
 check "a store that is only full opens without a warning" fails grep -q store_exceeds_memory err
 
 expect 0 export --memory-bytes 16M
 check "a store that exceeds the limit opens" cmp out exported
-equals "warnings" "$(count store_exceeds_memory err)" 1
+equals "the number of warnings" "$(count store_exceeds_memory err)" 1
 has err 'limit_bytes=16777216 .*percent_read=[1-8][0-9] estimated_need_bytes=[35][0-9]\{7\} '
 
 expect 0 export --at 0s --memory-bytes 16M

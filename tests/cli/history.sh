@@ -25,32 +25,33 @@ dropped_early() {
 	grep -qx "aryavarth_history_early_drops_total $1" reply
 }
 
-# Commands keep it, too.
+# Commands on a directory keep history too.
 expect 0 set key 'first value'
 expect 0 set key 'second value'
 expect 0 compact
-check "what a compaction drops is kept" is_on_disk 'first value' history
+check "a compaction archives the old value" is_on_disk 'first value' history
 expect 0 stats
-check "the size is known" grep -q '^history_bytes [1-9]' out
+check "stats has the history's size" grep -q '^history_bytes [1-9]' out
 expect 0 set key 'third value'
 expect 0 compact --history 0
-check "or not, if nobody wants it" [ "$(find data/history -name '*.log' | wc -l)" -eq 0 ]
-check "then it is gone" lacks 'second value'
+check "--history 0 leaves no archive" [ "$(find data/history -name '*.log' | wc -l)" -eq 0 ]
+check "--history 0 drops the old value" lacks 'second value'
 
 serve --dir data
-check "since then everything is known" [ "$(stat_of history_since | cut -c 1-3)" = '"20' ]
+check "/stats has the history's horizon" [ "$(stat_of history_since | cut -c 1-3)" = '"20' ]
 curl -s -X PUT -d 'a secret' "$server_url/keys/secret"
 curl -s -X DELETE "$server_url/keys/secret"
 curl -s -X POST "$server_url/compact" >reply
 check "a deleted value is kept" is_on_disk 'a secret' history
-check "the server says how much that is" [ "$(stat_of history_bytes)" -gt 0 ]
+check "/stats has the history's size" [ "$(stat_of history_bytes)" -gt 0 ]
 curl -s "$server_url/metrics" >reply
-check "so do the metrics" grep -q '^aryavarth_history_bytes [1-9]' reply
-check "and since when" grep -q '^aryavarth_history_since_timestamp_seconds [1-9]' reply
+check "the metrics have the history's size" grep -q '^aryavarth_history_bytes [1-9]' reply
+check "the metrics have the history's horizon" \
+	grep -q '^aryavarth_history_since_timestamp_seconds [1-9]' reply
 curl -s -X POST "$server_url/compact?full" >reply
-check "a full compaction gets rid of it" lacks 'a secret'
-check "of all" [ "$(stat_of history_bytes)" -eq 0 ]
-check "that is no early drop" dropped_early 0
+check "a full compaction erases the deleted value" lacks 'a secret'
+check "a full compaction empties the history" [ "$(stat_of history_bytes)" -eq 0 ]
+check "a full compaction does not count as an early drop" dropped_early 0
 stop_server TERM
 
 # One compaction drops more than the limit allows.
@@ -58,10 +59,11 @@ serve --dir data --history-bytes-max 100
 curl -s -X PUT -d 'too much' "$server_url/keys/key"
 curl -s -X POST "$server_url/compact" >reply
 check "an early drop is counted" dropped_early 1
-check "and is a warning" grep -q 'level=warn event=history_dropped_early reason=size_limit' serve
+check "an early drop logs a warning" \
+	grep -q 'level=warn event=history_dropped_early reason=size_limit' serve
 stop_server TERM
 
-# The time is over, and nobody writes any more.
+# The retention ends on an idle server.
 serve --dir data --history 2s
 curl -s -X PUT -d 'fourth value' "$server_url/keys/key"
 curl -s -X PUT -d 'fifth value' "$server_url/keys/key"
@@ -69,8 +71,8 @@ curl -s -X POST "$server_url/compact" >reply
 is_over() {
 	[ -z "$(find data/history -name '*.log')" ] && [ "$(stat_of history_bytes)" -eq 0 ]
 }
-check "it goes in time" wait_for is_over
-check "and not early" dropped_early 0
+check "the history expires" wait_for is_over
+check "expiry does not count as an early drop" dropped_early 0
 stop_server TERM
 expect 0 get key
 assert_stdout 'fifth value'

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: a value up to --max-value-bytes is set from standard input, comes back byte for byte from
-# the directory, from a server, and by way of an export and an import, and all of that in the memory
-# of a few parts; what is too long, or stops in the middle, leaves nothing but stale bytes.
+# Promise: a value up to --max-value-bytes comes back byte for byte from a directory, a server, and
+# an export and import. That takes only the memory of a few parts. An oversized or aborted upload
+# leaves nothing but stale bytes.
 # LARGE_TEST_MIB is the size of the largest value: 40, and at least 6.
 # Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
@@ -10,7 +10,7 @@
 
 cd "$work" || exit 1
 
-# A program with instruments in it takes memory of its own.
+# A sanitizer needs memory of its own.
 instrumented=no
 if grep -q -e __asan_init -e __tsan_init "$aryavarth"; then
 	instrumented=yes
@@ -83,9 +83,9 @@ set_from 2 long value --max-value-bytes 1000
 set_from 0 long value --max-value-bytes $large
 expect 0 rm long
 expect 1 get long
-check "what was refused is stale" [ "$(stat_of live_bytes)" -eq "$before" ]
+check "refused uploads add no live bytes" [ "$(stat_of live_bytes)" -eq "$before" ]
 expect 0 compact --full
-check "what was refused goes" [ "$(log_bytes data)" -lt $((before + 65536)) ]
+check "a compaction drops refused uploads" [ "$(log_bytes data)" -lt $((before + 65536)) ]
 
 # Killed in the middle: nothing is left of it.
 "$aryavarth" set cut - <in >out 2>err &
@@ -99,7 +99,7 @@ wait_for has_stored_parts
 end_process KILL $setter
 exec 3>&-
 expect 1 get cut
-check "what was cut off is stale" [ "$(stat_of live_bytes)" -eq "$before" ]
+check "an aborted upload adds no live bytes" [ "$(stat_of live_bytes)" -eq "$before" ]
 is_stored large value
 
 # Out and in again. A part may be cut off its Set, or be missing: then nothing is applied.
@@ -146,7 +146,7 @@ assert_stdout small
 expect 1 get gone --dir replaced
 status=0
 "$aryavarth" import --dir replaced - <begun >out 2>err || status=$?
-check "a pipe that ends too soon is told" [ $status -eq 3 ]
+check "a truncated import exits with 3" [ $status -eq 3 ]
 assert_stderr '^aryavarth: -, line 3: the parts'
 expect 0 get big --dir replaced
 assert_stdout before
@@ -162,13 +162,14 @@ upload=${upload%0,}
 expect 0 set --dir rotated big small
 expect 0 compact --dir rotated --merge-bytes-max 8MiB
 check "a compaction has left the last part" grep -q "$upload"12 rotated/logs/1.log
-check "and dropped the first" [ "$(cat rotated/logs/*.log | count "${upload}0,")" = 0 ]
+check "the compaction has dropped the first part" \
+	[ "$(cat rotated/logs/*.log | count "${upload}0,")" = 0 ]
 # shellcheck disable=SC2046 # names without spaces
 expect 0 import --dir compacted $(ls -v rotated/logs/*.log)
 expect 0 get big --dir compacted
 assert_stdout small
 
-# A server gives it out a part at a time.
+# A server streams the value part by part.
 serve --dir data --max-value-bytes $((large * 3 / 2))
 is_stored large value --server "$server_url"
 flat 'serve' "$server_pid"
@@ -178,19 +179,20 @@ check "HEAD tells the size" grep -qix "content-length: $large" head.whole
 for range in $((mib - 5)):10 $((3 * mib + 17)):1000 $((large - 9)):9; do
 	first=${range%:*} size=${range#*:}
 	curl -s -r "$first-$((first + size - 1))" -D head.range -o got "$server_url/keys/large"
-	tail -c +$((first + 1)) value | head -c "$size" | cmp -s - got || fail "range $range"
-	check "range $range is told" grep -q "bytes $first-$((first + size - 1))/$large" \
-		head.range
+	tail -c +$((first + 1)) value | head -c "$size" | cmp -s - got ||
+		fail "range $range has wrong bytes"
+	check "range $range has its Content-Range" \
+		grep -q "bytes $first-$((first + size - 1))/$large" head.range
 done
 check "a range behind the end is refused" [ "$(curl -s -o got -w '%{http_code}' \
 	-r $large- "$server_url/keys/large")" = 416 ]
 etag=$(sed -n 's/^[Ee][Tt]ag: //p' head.whole)
-check "and is not modified" [ "$(curl -s -o got -w '%{http_code}' -H "If-None-Match: $etag" \
+check "If-None-Match gets 304" [ "$(curl -s -o got -w '%{http_code}' -H "If-None-Match: $etag" \
 	"$server_url/keys/large")" = 304 ]
-# And takes it so, with and without its length.
+# Uploads with and without Content-Length.
 check "a large body is taken" [ "$(command curl -s -o got -w '%{http_code}' -T value \
 	"$server_url/keys/large")" = 204 ]
-check "a large body is taken as it comes" [ "$(command curl -s -o got -w '%{http_code}' -T - \
+check "a large chunked body is stored" [ "$(command curl -s -o got -w '%{http_code}' -T - \
 	"$server_url/keys/new" <value)" = 201 ]
 is_stored new value --server "$server_url"
 flat 'serve' "$server_pid"
@@ -203,7 +205,7 @@ flat 'set --server' $setter
 exec 3>&-
 wait $setter || fail "set of a large value on a server: $(cat err)"
 is_stored by-command value --server "$server_url"
-check "its type is told" [ "$(curl -sI "$server_url/keys/by-command" | tr -d '\r' |
+check "HEAD has the value's type" [ "$(curl -sI "$server_url/keys/by-command" | tr -d '\r' |
 	sed -n 's/^Content-Type: //p')" = a/b ]
 # Killed in the middle, and too long for the server: nothing is left of it.
 "$aryavarth" set cut - --server "$server_url" <in >out 2>err &
@@ -217,7 +219,7 @@ cat value value | set_from 2 long /dev/stdin --server "$server_url"
 assert_stderr 'Value too large'
 expect 1 get long --server "$server_url"
 
-# One that takes a large value slowly keeps its value, whatever becomes of the key.
+# A slow download keeps its value, whatever happens to the key.
 command curl -s --limit-rate $((large / 2)) -o slow "$server_url/keys/large" &
 slow=$!
 wait_for [ -s slow ]

@@ -22,7 +22,7 @@ assert_stdout ''
 expect 0 rm a/10
 expect 0 list --prefix a/ --json
 check "JSON has key and seq" grep -Eq '^\{"key":"a/1","seq":[0-9]+\}$' "$work/out"
-check "one line a key" [ "$(wc -l <"$work/out")" -eq 2 ]
+check "--json prints one line for each key" [ "$(wc -l <"$work/out")" -eq 2 ]
 
 expect 0 set "$(printf 'two\n"lines"')" value
 expect 0 set "$(printf '\377')" value
@@ -30,7 +30,7 @@ expect 0 list --json
 check "a newline is escaped" grep -qF '{"key":"two\n\"lines\"",' "$work/out"
 check "bytes that are not text are base64" grep -qF '{"key_b64":"/w==",' "$work/out"
 if has_command jq; then
-	check "jq reads it" jq -ce . "$work/out" >/dev/null
+	check "jq parses the list" jq -ce . "$work/out" >/dev/null
 fi
 
 # More keys than a page of the listing holds.
@@ -46,7 +46,7 @@ expect 0 list --dir many
 awk 'BEGIN { for (i = 0; i < 2500; i++) printf "k%05d\n", i }' >wanted-keys
 check "all 2500 keys are listed" cmp wanted-keys "$work/out"
 expect 0 list --dir many --limit 1001
-check "1001 of them" [ "$(wc -l <"$work/out")" -eq 1001 ]
+check "--limit 1001 lists 1001 keys" [ "$(wc -l <"$work/out")" -eq 1001 ]
 
 # A search passes pages without a match: these keys are few, but long.
 serve --dir long --durability never
@@ -55,7 +55,7 @@ seq -f "$(printf %01000d 0)%03.0f" 1 900 | cat - <(printf 'a/Db\nb\nc/dB\n') |
 expect 0 import --server "$server_url" lines
 curl -qsSf "$server_url/keys?contains=db" >page
 check "long keys end a page early" grep -qF '{"keys":[],"prefixes":[],"next":"' page
-check "a text goes on" \
+check "a text list continues past an empty page" \
 	[ "$(curl -qsSf -H 'Accept: text/plain' "$server_url/keys?contains=c")" = c/dB ]
 search() {
 	expect 0 list "$1" --contains DB

@@ -21,7 +21,7 @@ gives() {
 	cmp -s - "$2" || fail "$1 gives other keys"
 }
 
-# allow RIGHT: the file of tokens, in which the first user has that right.
+# allow PERMISSION: writes the token file, in which the first user has that permission.
 allow() {
 	some=$(printf some | sha256sum | cut -d ' ' -f 1)
 	printf 'all %s %s\nsome read %s k/02\nsome read %s k/05\n' "$1" \
@@ -53,7 +53,7 @@ text '?delimiter=/' -u x:all | gives "delimiter" wanted
 text '' -u x:all -I >headers || fail "HEAD fails"
 grep -q '^HTTP/1.1 200' headers || fail "HEAD: $(cat headers)"
 
-# pause FILE: passes on the first line, and the rest when there is FILE.
+# pause FILE: copies the first line, and the rest once FILE exists.
 pause() {
 	head -c 1000
 	: >begun
@@ -62,15 +62,15 @@ pause() {
 }
 
 # Keys that are removed meanwhile are missing or not; all others come.
-{ text '' -u x:all || fail "a list during a removal"; } | pause removed >got &
+{ text '' -u x:all || fail "the list failed during a delete"; } | pause removed >got &
 wait_for test -e begun || fail "the list does not begin"
-curl -qsS -u x:all -X DELETE "$server_url/keys?prefix=k/05" >/dev/null || fail "no DELETE"
+curl -qsS -u x:all -X DELETE "$server_url/keys?prefix=k/05" >/dev/null || fail "the DELETE failed"
 : >removed
 wait $!
 grep -v '^k/05' keys >wanted
 grep -v '^k/05' got | gives "a list during a removal" wanted
 
-# The client may do something else now, so its list breaks off.
+# The client's permissions change, so its list breaks off.
 rm begun
 check "curl says that the list is incomplete" exits 18 text '' -u x:all 2>said |
 	pause changed >got &

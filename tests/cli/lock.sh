@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: one process at a time; a second one is refused, and told which process has the store.
+# Promise: only one process opens a store. A second one is refused, and told which process has it.
 # Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
@@ -18,7 +18,7 @@ done
 expect 3 get k --dir "$work/store"
 assert_stderr '--server URL'
 cksum "$work"/store/logs/* >"$work/after"
-check "those refused change nothing" cmp "$work/before" "$work/after"
+check "refused processes change no segment" cmp "$work/before" "$work/after"
 check "the server still answers" curl -sf "$server_url/readyz" -o "$work/ready"
 stop_server TERM
 expect 0 set k v --dir "$work/store"
@@ -54,7 +54,7 @@ mv "$work/moved" "$work/store"
 
 # A script may lock the outer folder itself, to wait for its turn.
 if has_command flock; then
-	check "flock(1) on the directory" \
+	check "set works under flock(1) on the directory" \
 		flock "$work/store" "$aryavarth" set k v --dir "$work/store"
 fi
 expect 0 set k v --dir "$work/store"

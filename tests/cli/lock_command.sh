@@ -51,7 +51,7 @@ expect 0 lock job -- sh -c 'ls -l /proc/$$/fd/ | tee files'
 check "the command has no connection" [ "$(count socket files)" -le \
 	"$(find /proc/$$/fd/ -lname 'socket*' | wc -l)" ]
 expect 0 lock job -- sh -c 'sleep 60 & echo $! >daemon'
-check "a daemon stays" kill "$(cat daemon)"
+check "a daemon outlives the command" kill "$(cat daemon)"
 
 # On a terminal, the command reads a line, and then gets Ctrl-C.
 { echo typed; wait_for test -s line; printf '\003'; wait_for test -s interrupted; } |
@@ -191,7 +191,7 @@ denied_signals() {
 	: >pid
 	await_exit 3 $holder
 	check "the command has ended by itself" test -e ended
-	check "no message says otherwise" [ "$(count terminated denied.err)" = 0 ]
+	check "no message claims a termination" [ "$(count terminated denied.err)" = 0 ]
 }
 
 for case in renewed_and_awaited paused_server killed_holder stopped_holder killed_supervisor \

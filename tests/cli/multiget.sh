@@ -8,7 +8,7 @@
 # shellcheck source=tests/lib/both.sh
 . "$(dirname "$0")/../lib/both.sh"
 
-# shows TEXT: as `printed`, with N for each revision and TIME for each time.
+# shows TEXT: as assert_stdout, with N for each revision and TIME for each time.
 shows() {
 	comparable out >shown
 	mv shown out
@@ -75,7 +75,7 @@ both 0 set large -
 both 3 get large x a
 shows '{"key":"large","seq":N,"size":1048577,"modified":"TIME"}\n'"$a"
 assert_stderr '^Value left out .*: large$'
-check "the server's client says the same" cmp -s remote.err err
+check "a server and a directory give the same warning" cmp -s remote.err err
 both 0 stat large
 check "stat needs no value" grep -qx 'size 1048577' out
 
@@ -85,5 +85,5 @@ expect 0 stats --server "$server_url"
 check "stats of a server has the store ID" grep -qx "store $store" out
 stop_server TERM
 expect 0 stats --dir remote
-check "so has stats of its directory" grep -qx "store $store" out
+check "stats of a directory has the store ID" grep -qx "store $store" out
 finish

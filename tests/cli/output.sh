@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: output that does not get out is an error, and never a silent one, unless its reader has
+# Promise: a failed write to standard output is an error. It has a message, unless the reader has
 # closed the pipe, as head does.
 # Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
@@ -30,7 +30,7 @@ fi
 	echo $status >status
 } | head -c 1 >first
 check "a closed pipe ends with 3, not $(cat status)" [ "$(cat status)" -eq 3 ]
-check "and is no mistake: $(cat err)" [ ! -s err ]
+check "a closed pipe causes no message: $(cat err)" [ ! -s err ]
 awk 'BEGIN {
 	for (i = 0; i < 20000; i++)
 		printf "{\"Set\":{\"key\":\"%d\",\"value\":\"\"}}\n", i
@@ -62,7 +62,7 @@ if has_command script; then
 	stop_server TERM
 	serve --dir restored --durability never
 	on_terminal restore --server "$server_url" saved
-	check "so does an import into a server" grep -q importing terminal
+	check "a restore into a server shows its progress" grep -q importing terminal
 	source_url=$server_url source_pid=$server_pid
 	serve --dir moved --durability never
 	on_terminal move z --server "$source_url" --to "$server_url"

@@ -90,7 +90,7 @@ assert_stdout 'p/other\n'
 
 # Whoever has named no directory is told of a new store, also in a script.
 expect 0 set --dir named k v
-check "a named directory is no surprise" [ ! -s err ]
+check "a new store in --dir causes no message" [ ! -s err ]
 expect 0 backup --dir named saved
 echo '{"cmd":"Set","key":"k","value":"v"}' >lines
 for words in 'set k v' 'incr n' 'import lines' 'restore saved'; do
@@ -100,7 +100,7 @@ for words in 'set k v' 'incr n' 'import lines' 'restore saved'; do
 	assert_stderr 'created a new store in ./data; .*--server'
 done
 expect 0 set k v
-check "an existing store is no surprise" [ ! -s err ]
+check "an existing store causes no message" [ ! -s err ]
 rm -rf data/*
 expect 0 set k v
 assert_stderr 'created a new store'

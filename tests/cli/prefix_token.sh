@@ -35,13 +35,13 @@ revision() {
 start a --tokens tokens --durability never
 before=$(revision "$url_a")
 ask 200 -u "$app" --data-binary "@$data/high-seq.jsonl" "$url_a/changes"
-check "no jump for a prefix" [ "$(revision "$url_a")" -eq $((before + 2)) ]
+check "a prefix token causes no revision jump" [ "$(revision "$url_a")" -eq $((before + 2)) ]
 ask 200 -u "$app" "$url_a/keys/a/high"
 is_body high
 ask 200 -u "$root" --data-binary "@$data/high-seq.jsonl" "$url_a/changes"
 after=$(revision "$url_a")
-check "a jump for all keys" [ "$after" -gt $((1 << 32)) ]
-check "which leaves room" [ "$after" -lt $((1 << 51)) ]
+check "a token for all keys causes a revision jump" [ "$after" -gt $((1 << 32)) ]
+check "the jump stays below 2^51" [ "$after" -lt $((1 << 51)) ]
 
 # The revisions of this store are above 2^52. Its backup restores, and its keys can move.
 mkdir storeb
@@ -74,7 +74,7 @@ for url in "$url_a" "$url_b"; do
 	ask 403 -u "$app" -X PUT -d "$away" "$url/keys-b64/$(printf $map | base64 | tr -d =)"
 	ask 403 -u "$app" -X DELETE "$url/keys/$map"
 	ask 403 -u "$app" "$url/keys/$map"
-	check "others are served" [ -n "$(revision "$url")" ]
+	check "other clients are served" [ -n "$(revision "$url")" ]
 done
 ask 200 -u "$app" "$url_b/keys?prefix=ar&include=value"
 is_body '{"keys":[],"prefixes":[],"next":null}'
@@ -85,7 +85,7 @@ is_body '{"count":1}'
 # The token's own backup does not have the key, and so can be restored.
 ask 200 -u "$app" "$url_b/changes"
 cp body backup
-check "a backup without the map" [ "$(count $map backup)" -eq 0 ]
+check "the token's backup omits the placement map" [ "$(count $map backup)" -eq 0 ]
 ask 200 -u "$app" --data-binary @backup "$url_a/changes"
 
 # A store has the key as an ordinary value. A removal by prefix leaves it.
@@ -174,7 +174,7 @@ ask 503 -u "$app" -d "$line" "$url_g/changes"
 ask 200 -u "$root" -d "$line" "$url_g/changes"
 exec 9>&-
 for holder in $holders; do
-	check "an open request ends well" wait "$holder"
+	check "an open request succeeds" wait "$holder"
 done
 check "all memory is given back" wait_for is_free
 ask 200 -u "$app" -d "$line" "$url_g/changes"

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: the data commands do with a server what they do with a directory: the same output, the
-# same exit statuses; and what they cannot do there they say.
+# Promise: the data commands give the same output and exit statuses with a server as with a
+# directory, and name what a server cannot do.
 # Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
@@ -59,8 +59,8 @@ if [ -c /dev/full ]; then
 	status=0
 	"$aryavarth" get 'of random' --server "$server_url" >/dev/full 2>err || status=$?
 	check "a full output ends with 3, not $status" [ $status -eq 3 ]
-	check "and is told in one line" [ "$(wc -l <err)" -eq 1 ]
-	check "and is told as such" grep -q 'standard output' err
+	check "a full output causes one message" [ "$(wc -l <err)" -eq 1 ]
+	check "the message names standard output" grep -q 'standard output' err
 fi
 
 # Keys are bytes.
@@ -78,7 +78,7 @@ printf '{"cmd":"Set","key_b64":"YQBi","value":"NUL"}\n' >line
 at 0 import line
 check "a NUL gets into a key" [ "$(curl -s "$server_url/keys/a%00b")" = NUL ]
 
-# What the server refuses, as a directory would: nothing was done, and the words are to blame.
+# A server refuses bad arguments as a directory does, and changes nothing.
 at 2 set "$long_key"1 value
 assert_stderr 'Key too long: .*1025'
 head -c 4194305 /dev/zero >large
@@ -95,18 +95,18 @@ for key in . .. a/.. ../a a/./b a/../b; do
 	at 1 get "$key"
 done
 
-# Figures and compaction.
+# Statistics and compaction.
 at 0 rm 'of random'
 at 0 stats
 sed 's/ .*//' out >remote-names
-check "stats counts" [ "$(sed -n 's/^keys //p' out)" -gt 20 ]
-check "bytes are stale" [ "$(sed -n 's/^stale_bytes //p' out)" -gt 1000000 ]
+check "stats counts the keys" [ "$(sed -n 's/^keys //p' out)" -gt 20 ]
+check "stats counts the stale bytes" [ "$(sed -n 's/^stale_bytes //p' out)" -gt 1000000 ]
 at 0 compact
 sed 's/ .*//' out >remote-report
 check "compact says nothing else" [ ! -s err ]
 check "the log is smaller" [ "$(sed -n 's/^bytes_after //p' out)" -lt 1000000 ]
 at 0 stats
-check "nothing much is stale" [ "$(sed -n 's/^stale_bytes //p' out)" -lt 100000 ]
+check "the compaction leaves few stale bytes" [ "$(sed -n 's/^stale_bytes //p' out)" -lt 100000 ]
 
 # The object of stats --json is the server's own.
 at 0 stats --json
@@ -150,10 +150,10 @@ list_all() {
 	done
 }
 list_all "$aryavarth" list --server "$server_url" >remote-lists
-check "all are listed" [ "$(count '^page/' remote-lists)" -gt 5000 ]
+check "the keys of all pages are listed" [ "$(count '^page/' remote-lists)" -gt 5000 ]
 stop_server TERM
 list_all "$aryavarth" list --dir data >local-lists
-cmp remote-lists local-lists || fail "list has the same lines for both"
+cmp remote-lists local-lists || fail "list differs between server and directory"
 serve --dir data --max-value-bytes 4MiB --listen 127.0.0.1:0
 
 # The base: slashes at its end, a path that is not there, another scheme, no server.
@@ -187,14 +187,14 @@ head -c 4000000 /dev/zero | "$aryavarth" set long - --server "$server_url"
 	cat
 ) >long
 check "a value that is taken slowly comes whole" [ "$(wc -c <long)" = 4000000 ]
-check "and nothing is said" [ ! -s err ]
+check "a slow download causes no message" [ ! -s err ]
 at 0 rm long
 
 # The environment.
 export ARYAVARTH_SERVER="$server_url" ARYAVARTH_DIR="$work/other"
 export ARYAVARTH_ROTATE_BYTES=none
 expect 0 set where server
-check "the server goes before the directory" [ ! -e other ]
+check "the server overrides the directory" [ ! -e other ]
 expect 0 get where
 assert_stdout server
 unset ARYAVARTH_ROTATE_BYTES
@@ -214,9 +214,9 @@ stop_server TERM
 expect 0 get where
 assert_stdout server
 expect 0 stats
-sed 's/ .*//' out | cmp - remote-names || fail "stats has the same lines for both"
+sed 's/ .*//' out | cmp - remote-names || fail "stats differs between server and directory"
 expect 0 compact
-sed 's/ .*//' out | cmp - remote-report || fail "compact has the same lines for both"
+sed 's/ .*//' out | cmp - remote-report || fail "compact differs between server and directory"
 # The port that was given up may be another test's by now.
 server_url=http://127.0.0.1:1
 for words in 'get k' 'set k v' 'rm k' stats compact; do
@@ -224,11 +224,11 @@ for words in 'get k' 'set k v' 'rm k' stats compact; do
 	at 3 $words
 	assert_stdout ''
 	assert_stderr "^aryavarth: $server_url: .*onnect"
-	check "$words takes one line to say it" [ "$(wc -l <err)" -eq 1 ]
+	check "$words prints one error line" [ "$(wc -l <err)" -eq 1 ]
 done
 serve --dir data --shutdown-delay-ms 60000
 kill -s TERM "$server_pid"
-check "it says that it is stopping" wait_for grep -q event=stopping serve
+check "the server logs that it is stopping" wait_for grep -q event=stopping serve
 at 0 set late value
 at 0 get late
 assert_stdout value

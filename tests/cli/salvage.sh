@@ -36,13 +36,13 @@ expect 0 set large small
 "$aryavarth" set large - <zeros || fail "a large value cannot be set"
 cp -Rp data intact
 
-# An intact store is copied whole, and keeps the numbers of its values.
+# An intact store is copied whole, and keeps its revisions.
 expect 0 salvage data copy
 assert_stdout 'lines 25\nkeys 4\nlosses 0\n'
 expect 0 list --json
 cp out wanted-list
 expect 0 list --json --dir copy
-check "the values keep their numbers" cmp out wanted-list
+check "the values keep their revisions" cmp out wanted-list
 expect 0 verify --dir copy
 
 # The newest value of a key is lost, so the one before it is back.
@@ -73,7 +73,8 @@ expect 3 salvage data no/such/new
 assert_stderr '^aryavarth: cannot create directory no/such/new: No such file or directory$'
 echo text >notes
 expect 3 salvage data notes
-check "nobody is told to remove it" [ "$(count 'remove it' "$work/err")" -eq 0 ]
+check "salvage does not advise removing an existing target" \
+	[ "$(count 'remove it' "$work/err")" -eq 0 ]
 
 # A removal is lost, and the list says that the key is back.
 rm -rf data new
@@ -120,7 +121,7 @@ assert_stderr 'NEW-DIR must not be in DIR'
 check "nothing is created in DIR" [ ! -e data/new ]
 expect 3 salvage nothing other
 assert_stderr 'no store at nothing'
-check "nothing is created for no store" [ ! -e other ]
+check "a missing source creates no target" [ ! -e other ]
 expect 2 salvage data
 assert_stderr 'aryavarth salvage DIR NEW-DIR'
 serve --dir copy

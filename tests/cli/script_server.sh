@@ -31,8 +31,9 @@ start_script() {
 }
 
 start_script
-check "it says that the store is new" grep -q 'the store in "./data" is new' "$work/serve"
-check "it serves" curl -sSf -o "$work/reply" -X PUT -d hello "$server_url/keys/greeting"
+check "the script announces a new store" grep -q 'the store in "./data" is new' "$work/serve"
+check "the server accepts a write" \
+	curl -sSf -o "$work/reply" -X PUT -d hello "$server_url/keys/greeting"
 
 # refused PATTERN VARIABLE=VALUE... ARGUMENT...: script/server ends, and says PATTERN.
 refused() {
@@ -40,10 +41,10 @@ refused() {
 	shift
 	status=0
 	env "$@" >"$work/out" 2>&1 </dev/null || status=$?
-	[ "$status" -ne 0 ] || fail "it serves: $*"
+	[ "$status" -ne 0 ] || fail "script/server succeeds with: $*"
 	# The messages come through another process.
 	wait_for grep -q -e "$refused_pattern" "$work/out" || {
-		fail "it says nothing of '$refused_pattern':"
+		fail "script/server does not print '$refused_pattern':"
 		cat "$work/out"
 	}
 }

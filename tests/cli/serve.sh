@@ -13,7 +13,7 @@ done
 check "a refused start makes no store" [ ! -e "$work/never" ]
 
 serve --dir "$work/store"
-check "the address is told" [ "$server_url" != http:// ]
+check "the server logs its address" [ "$server_url" != http:// ]
 expect 0 health --server "$server_url"
 assert_stdout ''
 check "health says nothing" [ ! -s "$work/err" ]
@@ -23,13 +23,14 @@ ARYAVARTH_SERVER=$server_url "$aryavarth" health || status=$?
 check "health asks \$ARYAVARTH_SERVER" [ $status -eq 0 ]
 expect 1 health --server "$server_url/nothing-here"
 assert_stderr '404'
-check "curl stores" curl -sSf -o "$work/put" -X PUT --data-binary hello "$server_url/keys/greeting"
+check "a PUT succeeds" \
+	curl -sSf -o "$work/put" -X PUT --data-binary hello "$server_url/keys/greeting"
 port=${server_url##*:}
 expect 3 serve --dir "$work/other" --listen "$host:$port"
 assert_stderr 'event=listen_failed'
 stop_server TERM
 for event in starting serving stopping stopped; do
-	check "it says once: $event" [ "$(count "event=$event " "$work/serve")" -eq 1 ]
+	check "the server logs $event once" [ "$(count "event=$event " "$work/serve")" -eq 1 ]
 done
 check "each line begins with the time" [ "$(count -Ev \
 	'^time=[0-9-]{10}T[0-9:]{8}\.[0-9]{3}Z level=[a-z]+ event=' "$work/serve")" -eq 0 ]
@@ -47,19 +48,20 @@ not_ready() {
 	! "$aryavarth" health --server "$server_url"
 }
 check "readiness fails at once" wait_for not_ready
-check "reads go on" curl -sf "$server_url/keys/greeting" -o "$work/value"
-check "liveness goes on" curl -sf "$server_url/livez" -o "$work/live"
-# What comes along with the first is not a second one.
+check "reads succeed during the shutdown delay" \
+	curl -sf "$server_url/keys/greeting" -o "$work/value"
+check "/livez passes during the shutdown delay" curl -sf "$server_url/livez" -o "$work/live"
+# Signals in quick succession count as one.
 sleep 0.5
-check "a second signal ends it with 1" stop_server TERM 1
+check "a second signal exits with 1" stop_server TERM 1
 expect 0 get greeting --dir "$work/store"
 assert_stdout 'hello'
 
-# One that comes again at once, as `timeout` sends it to a process and to its group, is one.
+# `timeout` signals a process and its group. That counts as one signal.
 serve --dir "$work/store" --shutdown-delay-ms 2000
 kill -s TERM "$server_pid" "$server_pid" "$server_pid"
-check "the same signal again at once ends it with 0" await_exit 0 "$server_pid"
-check "and in order" grep -q 'event=stopped .*closed=true' "$work/serve"
+check "a burst of SIGTERMs exits with 0" await_exit 0 "$server_pid"
+check "a burst of SIGTERMs closes the store" grep -q 'event=stopped .*closed=true' "$work/serve"
 
 # A closed terminal and its shell each send a SIGHUP. Without a terminal, logrotate does, and the
 # server goes on.
@@ -67,13 +69,13 @@ check "and in order" grep -q 'event=stopped .*closed=true' "$work/serve"
 script -qec "exec '$aryavarth' serve --dir '$work/store' --listen 127.0.0.1:0 --log-level info \
 	--shutdown-delay-ms 2000 2>'$work/serve'" /dev/null >"$work/out" </dev/null &
 server_pid=$!
-check "it serves in a terminal" wait_for grep -q 'event=serving' "$work/serve"
+check "the server starts in a terminal" wait_for grep -q 'event=serving' "$work/serve"
 pid=$(cat "$work/store/LOCK")
 kill -s HUP "$pid"
 sleep 0.5
 kill -s HUP "$pid"
-check "two SIGHUPs end it with 0" await_exit 0 "$server_pid"
-check "and in order, too" grep -q 'event=stopped .*closed=true' "$work/serve"
+check "two SIGHUPs exit with 0" await_exit 0 "$server_pid"
+check "two SIGHUPs close the store" grep -q 'event=stopped .*closed=true' "$work/serve"
 program=$aryavarth
 printf '#!/bin/sh\nexec setsid "%s" "$@"\n' "$program" >"$work/detached"
 chmod +x "$work/detached"
@@ -81,9 +83,10 @@ aryavarth=$work/detached
 serve --dir "$work/store"
 aryavarth=$program
 kill -s HUP "$server_pid"
-check "without a terminal it survives SIGHUP" curl -sf "$server_url/keys/greeting" -o "$work/value"
+check "a server without a terminal survives SIGHUP" \
+	curl -sf "$server_url/keys/greeting" -o "$work/value"
 stop_server TERM
-check "because of SIGTERM" grep -q 'event=stopping signal=SIGTERM' "$work/serve"
+check "the log names SIGTERM as the cause" grep -q 'event=stopping signal=SIGTERM' "$work/serve"
 
 # Nobody reads its messages, and they fill the pipe. A second signal ends it all the same.
 mkfifo "$work/pipe"
@@ -108,7 +111,7 @@ check "the pipe is full" [ "$(command curl -s --fail-early --max-time 2 -o "$wor
 	exec kill -9 "$server_pid"
 ) 2>/dev/null 9<&- &
 rescuer=$!
-check "a second signal ends it with 1" await_exit 1 "$server_pid"
+check "a second signal exits with 1 despite a blocked log" await_exit 1 "$server_pid"
 # By TERM, a shell that has hardly begun would end the test with its traps.
 kill -9 "$rescuer"
 exec 9<&-

@@ -32,15 +32,15 @@ expect 0 set removed-key value
 expect 0 rm removed-key
 replace first
 check "compact inherits --history" lacks first
-check "and --tombstone-seconds" lacks removed-key
+check "compact inherits --tombstone-seconds" lacks removed-key
 replace second --history 1d
-check "a flag overrides that" is_on_disk second
+check "a flag overrides the inherited option" is_on_disk second
 export ARYAVARTH_HISTORY=1d
 replace third
-check "so does a variable" is_on_disk third
+check "a variable overrides the inherited option" is_on_disk third
 unset ARYAVARTH_HISTORY
 replace fourth
-check "for one call" lacks fourth
+check "an override does not persist" lacks fourth
 
 # A server that does not get the store records nothing.
 serve --dir data --history-bytes-max 100

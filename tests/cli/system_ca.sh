@@ -88,6 +88,7 @@ issuer private https://private.example/ api $owner/keys/p/jwks?_=private ca=wron
 END
 start c --tokens tokens --tls-ca wrong.crt
 check "the system's CAs verify a provider" wait_for grep -q 'event=jwks_fetched.*=system' logc
-check "ca= replaces them" wait_for grep -q 'event=jwks_not_fetched.*=private.*certificate' logc
+check "ca= replaces the system's CAs" \
+	wait_for grep -q 'event=jwks_not_fetched.*=private.*certificate' logc
 
 finish

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: a server that is started with --wait-lock takes over port and directory from the one that
-# has them, once that ends; what was acknowledged is there, and a signal ends the waiting at once.
+# Promise: a server with --wait-lock takes over the port and directory when the old server exits,
+# with every acknowledged write. A signal ends the wait at once.
 # Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
@@ -12,21 +12,21 @@ cd "$work" || exit 1
 begin_next() {
 	launch next --dir store "$@"
 	next_pid=$!
-	check "it says that it waits" wait_for grep -q event=waiting next
+	check "the new server logs that it waits" wait_for grep -q event=waiting next
 }
 
 # The old server ends, and the waiting one takes its place.
 take_over() {
 	stop_server TERM
 	server_pid=$next_pid
-	check "the new one serves" wait_for grep -q event=serving next
+	check "the new server takes over" wait_for grep -q event=serving next
 }
 
 # The same port: the old server answers until it ends, then the new one does.
 serve --dir store --listen "$host:7080"
 check "the old server stores" curl -sSf -o put -X PUT --data-binary old "$server_url/keys/k"
 begin_next --listen "${server_url#http://}" --wait-lock 60s
-check "the port is what it waits for" grep -q 'event=waiting.*already in use' next
+check "the new server waits for the port" grep -q 'event=waiting.*already in use' next
 expect 0 health --server "$server_url"
 take_over
 check "the value is there" [ "$(curl -s "$server_url/keys/k")" = old ]
@@ -34,11 +34,11 @@ check "the value is there" [ "$(curl -s "$server_url/keys/k")" = old ]
 # Another port, as in another container: it is alive, but not ready.
 begin_next --wait-lock 60s
 next_url=$(url_in next)
-check "the directory is what it waits for" grep -q 'event=waiting.*locked by process' next
-check "it is alive" curl -sSf -o live "$next_url/livez"
+check "the new server waits for the directory" grep -q 'event=waiting.*locked by process' next
+check "the waiting server is live" curl -sSf -o live "$next_url/livez"
 expect 1 health --server "$next_url"
 assert_stderr 'another process has the directory open'
-check "the old one is ready" "$aryavarth" health --server "$server_url"
+check "the old server is ready" "$aryavarth" health --server "$server_url"
 take_over
 check "the value is still there" [ "$(curl -s "$next_url/keys/k")" = old ]
 

@@ -41,25 +41,27 @@ for suffix in '' .lock; do
 	lock="$state$suffix?lock"
 
 	check "there is no state yet" answers 404 GET "$state"
-	check "lock" answers 200 PUT "$lock" "$(info $id)"
-	check "still no state" answers 404 GET "$state"
-	check "another one is refused" answers 423 PUT "$lock" "$(info other)"
-	check "and told who has it" [ "$(jq -r .ID "$work/body")" = "$id" ]
-	check "store the state" answers 201 PUT "$state?ID=$id" '{"version":4,"serial":1}'
-	check "another one cannot unlock" answers 423 DELETE "$lock" "$(info other)"
-	check "unlock" answers 200 DELETE "$lock" "$(info $id)"
-	check "unlock again, as after a lost reply" answers 200 DELETE "$lock" "$(info $id)"
+	check "the first client acquires the lock" answers 200 PUT "$lock" "$(info $id)"
+	check "the lock creates no state" answers 404 GET "$state"
+	check "a second client gets 423" answers 423 PUT "$lock" "$(info other)"
+	check "the 423 names the holder" [ "$(jq -r .ID "$work/body")" = "$id" ]
+	check "the holder stores the state" \
+		answers 201 PUT "$state?ID=$id" '{"version":4,"serial":1}'
+	check "the second client cannot unlock" answers 423 DELETE "$lock" "$(info other)"
+	check "the holder unlocks" answers 200 DELETE "$lock" "$(info $id)"
+	check "a repeated unlock succeeds" answers 200 DELETE "$lock" "$(info $id)"
 
-	check "the other one locks" answers 200 PUT "$lock" "$(info other)"
-	check "it reads the state" answers 200 GET "$state"
-	check "which is whole" [ "$(cat "$work/body")" = '{"version":4,"serial":1}' ]
-	check "it stores the next one" answers 204 PUT "$state?ID=other" '{"version":4,"serial":2}'
+	check "the second client acquires the lock" answers 200 PUT "$lock" "$(info other)"
+	check "the second client reads the state" answers 200 GET "$state"
+	check "the state is intact" [ "$(cat "$work/body")" = '{"version":4,"serial":1}' ]
+	check "the second client stores the next state" \
+		answers 204 PUT "$state?ID=other" '{"version":4,"serial":2}'
 	# Terraform sends no text then, and OpenTofu no body.
-	check "force-unlock" answers 200 DELETE "$lock" ''
+	check "Terraform's force-unlock succeeds" answers 200 DELETE "$lock" ''
 	check "the lock is free" answers 200 PUT "$lock" "$(info third)"
-	check "force-unlock of OpenTofu" answers 200 DELETE "$lock"
+	check "OpenTofu's force-unlock succeeds" answers 200 DELETE "$lock"
 	check "the state is still there" answers 200 GET "$state"
-	check "and is the last one" [ "$(jq .serial "$work/body")" -eq 2 ]
+	check "the state has the last serial" [ "$(jq .serial "$work/body")" -eq 2 ]
 done
 stop_server TERM
 finish

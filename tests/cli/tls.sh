@@ -57,7 +57,7 @@ expect 2 serve --dir data --tls-cert client.crt --tls-key secret.key
 assert_stderr 'secret.key: the key has a passphrase'
 expect 2 serve --dir data --tls-cert first/tls.crt --tls-key first/tls.key --tls-client-ca ca.key
 assert_stderr 'ca.key: '
-check "nothing was created" [ ! -e data ]
+check "a refused start creates no store" [ ! -e data ]
 
 iconv -t UTF-16 first/tls.crt >wide.crt
 iconv -t UTF-16 first/tls.key >wide.key
@@ -73,7 +73,7 @@ check "no warning about TLS" [ "$(count event=tokens_unencrypted serve)" -eq 0 ]
 head -c 5000000 /dev/urandom >large
 check "a value is stored" curl -sf --cacert ca.crt -T large "$url/keys/large"
 check "a value is read" curl -sf --cacert ca.crt -o copy "$url/keys/large"
-check "it is the same" cmp large copy
+check "the value is intact over HTTPS" cmp large copy
 curl -s --cacert ca.crt "$url/" >page
 check "the server knows its URL" grep -q "$url/keys/greeting" page
 curl -s "http://${url#https://}/keys/large" >page
@@ -95,8 +95,9 @@ expect 0 watch --server "$url" --after 0 --limit 1 --exec "'$aryavarth' get gree
 probes=http://$(sed -n 's/.*event=listening_for_probes address=\([^ ]*\).*/\1/p' serve)
 check "the log describes that port" \
 	grep -q 'event=listening_for_probes .* threads=1 connections_max=64 tls=false' serve
-check "a probe" [ "$(curl -s "$probes/readyz")" = ok ]
-check "no key there" [ "$(curl -s -o /dev/null -w '%{http_code}' "$probes/keys/large")" = 421 ]
+check "the probe port serves /readyz" [ "$(curl -s "$probes/readyz")" = ok ]
+check "the probe port serves no key" \
+	[ "$(curl -s -o /dev/null -w '%{http_code}' "$probes/keys/large")" = 421 ]
 
 # A new certificate, as Kubernetes brings it, while clients send requests all the time. Its file
 # never stops changing.
@@ -112,25 +113,27 @@ ask_on &
 asking=$!
 ln -s second next
 mv -T next now
-check "the new certificate counts" wait_for command curl -sf --cacert next-ca.crt "$url/livez"
+check "the server loads the new certificate" \
+	wait_for command curl -sf --cacert next-ca.crt "$url/livez"
 touch enough
 wait $asking
 check "no request failed" [ "$(sort -u answers)" = 200 ]
 check "there were requests" [ "$(wc -l <answers)" -gt 2 ]
 
-# One that does not fit is reported, and the server goes on with what it has.
+# A mismatched certificate is reported, and the server keeps the previous one.
 cp first/tls.crt second/tls.crt
 check "a wrong file is reported" wait_for grep -q \
 	'event=certificate_refused error="now/tls.key is not the key' serve
-check "the old one stays" command curl -sf --cacert next-ca.crt -o /dev/null "$url/livez"
+check "the previous certificate stays in use" \
+	command curl -sf --cacert next-ca.crt -o /dev/null "$url/livez"
 
 # A stream of changes ends in order when the server does.
 curl -sN --cacert next-ca.crt "$url/changes?follow" >stream &
 following=$!
-check "changes come" wait_for grep -q greeting stream
+check "a watch gets changes over HTTPS" wait_for grep -q greeting stream
 stop_server TERM
 check "the stream is whole" wait $following
-check "it has its last line" [ "$(tail -n 1 stream | count Mark)" -eq 1 ]
+check "the stream ends with a Mark" [ "$(tail -n 1 stream | count Mark)" -eq 1 ]
 
 # With --tls-client-ca, a certificate is enough beyond loopback, and needed.
 # The process may open few files, so there are fewer connections, which need three each.
@@ -145,7 +148,7 @@ expect 3 get --server "$url" greeting
 expect 0 get --server "$url" --client-cert client.crt --client-key client.key greeting
 assert_stdout 'hello'
 check "the log has the client" wait_for grep -q 'status=200 .* client=127.0.0.1$' serve
-check "it says who was refused" \
+check "the log names a client without a certificate" \
 	grep -q 'event=refused client=127.0.0.1 error="Certificate is required' serve
 sign next-ca stranger
 for option in --tls-ca --client-cert --client-key; do
@@ -164,7 +167,7 @@ for option in --client-cert --client-key --token-file --tls-cert --tls-key --tok
 	check "$option hides the key" [ "$(count -F -f client.key "$work/err")" -eq 0 ]
 done
 expect 3 get --server "$url" --client-cert stranger.crt --client-key stranger.key greeting
-check "and why" wait_for \
+check "the log names an unknown issuer" wait_for \
 	grep -q 'event=refused client=127.0.0.1 error=".*issuer is unknown' serve
 stop_server TERM
 

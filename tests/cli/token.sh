@@ -18,7 +18,7 @@ assert_stdout "web      write $digest two%%20words/%%23%%25\n"
 cp out tokens
 expect 0 token anyone read public/
 assert_stdout 'anyone   read  - public/\n'
-check "no token belongs to anyone" [ ! -s err ]
+check "the name anyone gets no token" [ ! -s err ]
 cat out >>tokens
 expect 2 token web
 expect 2 token web delete
@@ -40,7 +40,7 @@ expect 2 serve --dir data --tokens wrong
 assert_stderr 'line 3: UTF-16 from here on'
 expect 2 serve --dir data --listen 0.0.0.0:0
 assert_stderr 'add --tokens FILE, --tls-client-ca FILE, or --insecure'
-check "nothing was created" [ ! -e data ]
+check "a refused start creates no store" [ ! -e data ]
 
 # Windows PowerShell writes UTF-16.
 for encoding in UTF-16 UTF-16BE; do
@@ -58,13 +58,13 @@ ln -s now/tokens link
 serve --dir data --listen 0.0.0.0:0 --insecure --tokens link
 port=${server_url##*:}
 url=http://127.0.0.1:$port
-check "a warning about TLS" [ "$(count event=tokens_unencrypted serve)" -eq 1 ]
+check "the server warns of tokens without TLS" [ "$(count event=tokens_unencrypted serve)" -eq 1 ]
 status_of() {
 	curl -s -o /dev/null -w '%{http_code}' "$@"
 }
-check "no token, no write" [ "$(status_of -T tokens "$url/keys/public/a")" = 401 ]
+check "a write without a token gets 401" [ "$(status_of -T tokens "$url/keys/public/a")" = 401 ]
 target=$url/keys/two%20words/%23%25a
-check "a token as password" [ "$(status_of -u "web:$token" -T tokens "$target")" = 201 ]
+check "a token works as a password" [ "$(status_of -u "web:$token" -T tokens "$target")" = 201 ]
 expect 0 get --server "http://web:$token@127.0.0.1:$port" 'two words/#%a'
 expect 3 get --server "http://web:$token@127.0.0.1:$port" other
 assert_stderr 'Not allowed'
@@ -78,8 +78,8 @@ mv -T next now
 reads_other() {
 	[ "$(status_of -H "Authorization: Bearer $(cat other.token)" "$url/keys/other")" = 404 ]
 }
-check "the new file counts" wait_for reads_other
-check "the old one does not" [ "$(status_of -u "web:$token" "$target")" = 401 ]
+check "the server loads the new token file" wait_for reads_other
+check "the old token gets 401" [ "$(status_of -u "web:$token" "$target")" = 401 ]
 
 # A token is withdrawn from a file that never stops changing.
 keep_changing() {
@@ -93,7 +93,7 @@ changing=$!
 is_withdrawn() {
 	[ "$(status_of -u "web:$(cat other.token)" "$url/keys/other")" = 401 ]
 }
-check "a busy file counts" wait_for is_withdrawn
+check "a constantly changing token file is reloaded" wait_for is_withdrawn
 touch enough
 wait $changing
 check "no token in the messages" [ "$(count -e "$token" -e "$(cat other.token)" serve)" -eq 0 ]

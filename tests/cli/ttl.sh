@@ -1,15 +1,14 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: set --ttl makes a value that is there for its time and gone after it, for get, list and
-# export, also in later processes; set --type gives a value its type, in a directory and on a
-# server.
+# Promise: a value from `set --ttl` expires on time for get, list and export, also in later
+# processes. `set --type` stores its type. Both work in a directory and on a server.
 # Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 
 cd "$work" || exit 1
 
-# The end is that of the write, in milliseconds, and so many seconds after it.
+# The expiry is the time of the write plus the TTL, in milliseconds.
 before=$(date +%s)
 expect 0 set --ttl 1000 k v
 after=$(date +%s)
@@ -19,27 +18,27 @@ expect 0 list
 assert_stdout 'k\n'
 expect 0 export
 ends=$(sed -n 's/.*"expires":\([0-9]*\),.*/\1/p' out)
-check "it does not end too early" [ "$ends" -ge $((before * 1000 + 1000000)) ]
-check "nor too late" [ "$ends" -le $((after * 1000 + 1001000)) ]
+check "the expiry is not too early" [ "$ends" -ge $((before * 1000 + 1000000)) ]
+check "the expiry is not too late" [ "$ends" -le $((after * 1000 + 1001000)) ]
 expect 0 stats
-check "its end is counted" grep -qx 'keys_with_expiry 1' out
-# What is set without an end in its place has none.
+check "stats counts the key with a TTL" grep -qx 'keys_with_expiry 1' out
+# An overwrite without a TTL clears the expiry.
 expect 0 set k w
 expect 0 stats
-check "no end is left" grep -qx 'keys_with_expiry 0' out
+check "an overwrite clears the TTL" grep -qx 'keys_with_expiry 0' out
 expect 0 export
 assert_stdout '{"cmd":"Set","key":"k","value":"w"}\n'
 expect 0 set --ttl=0 k x
 expect 0 export
 assert_stdout '{"cmd":"Set","key":"k","value":"x"}\n'
 
-# A short time is soon over.
+# A short TTL.
 is_gone() {
 	run get short
 	[ "$status" -eq 1 ]
 }
 expect 0 set --ttl 1 short v
-check "it ends" wait_for is_gone
+check "the value expires" wait_for is_gone
 assert_stderr '^Key not found: short$'
 expect 0 list
 assert_stdout 'k\n'
@@ -48,7 +47,7 @@ expect 0 export
 assert_stdout '{"cmd":"Set","key":"k","value":"x"}\n'
 expect 0 verify
 
-# Who only reads writes nothing to the log, not even that a value has ended; a compaction does.
+# Reading commands write no Expire record; a compaction does.
 log_sum() {
 	cat data/logs/*.log | cksum
 }
@@ -58,7 +57,7 @@ gone_over() {
 	run get over
 	[ "$status" -eq 1 ]
 }
-check "it ends, too" wait_for gone_over
+check "the second value expires" wait_for gone_over
 expect 1 get over
 expect 0 get k
 expect 0 list
@@ -66,26 +65,27 @@ assert_stdout 'k\n'
 expect 0 export
 assert_stdout '{"cmd":"Set","key":"k","value":"x"}\n'
 expect 0 stats
-check "its key is not counted" grep -qx 'keys 1' out
-check "the log is as it was" [ "$(log_sum)" = "$sum" ]
+check "stats omits the expired key" grep -qx 'keys 1' out
+check "reads leave the log unchanged" [ "$(log_sum)" = "$sum" ]
 expect 0 verify
 expect 0 compact
 expect 0 stats
-check "its key is not counted any more" grep -qx 'keys 1' out
-check "the log is another" [ "$(log_sum)" != "$sum" ]
+check "stats omits the expired key after a compaction" grep -qx 'keys 1' out
+check "the compaction changes the log" [ "$(log_sum)" != "$sum" ]
 
-# With a type, on its own or with a time.
+# A type, with and without a TTL.
 expect 0 set --type 'text/html; charset="x"' t '<p>'
 expect 0 set t2 --type=a/b --ttl 1000 v
 expect 0 export --prefix t
 check "export says the type" \
 	grep -q '"key":"t","type":"text/html; charset=\\"x\\"","value":"<p>"' out
-check "and both" grep -q '"key":"t2","type":"a/b","expires":[0-9]*,"value":"v"' out
+check "export has the type and the expiry" \
+	grep -q '"key":"t2","type":"a/b","expires":[0-9]*,"value":"v"' out
 
 expect 0 set t3 v --ttl 1.5h
 expect 0 expire t3 5m0s
 
-# What is no time, or no type.
+# Invalid TTLs and types.
 for words in '--ttl -1' '--ttl x' '--ttl 1h30' '--ttl 3155760001' '--ttl'; do
 	# shellcheck disable=SC2086
 	expect 2 set k v $words
@@ -114,12 +114,12 @@ expect 0 set --server "$server_url" --ttl 1000 k v
 expect 0 get --server "$server_url" k
 assert_stdout 'v'
 expect 0 stats --server "$server_url"
-check "the server knows its end" grep -qx 'keys_with_expiry 1' out
+check "the server counts the key with a TTL" grep -qx 'keys_with_expiry 1' out
 remote_is_gone() {
 	run get --server "$server_url" k
 	[ "$status" -eq 1 ]
 }
 expect 0 set --server "$server_url" --ttl 1 k v
-check "it ends there" wait_for remote_is_gone
+check "the value expires on the server" wait_for remote_is_gone
 stop_server TERM
 finish

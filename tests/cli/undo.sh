@@ -1,15 +1,15 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: after an accident, curl and the command `undo` bring back what was there, and nothing
-# that somebody has written meanwhile is lost. Earlier values can be listed and read, and a whole
-# earlier state can be exported. A token that may only read sees nothing of the past.
+# Promise: an undo, by curl or the command, restores earlier values and loses no concurrent write.
+# Earlier values can be listed and read, and a whole earlier state can be exported. A read-only
+# token sees no history.
 # Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 
 cd "$work" || exit 1
 
-# The number of the last change.
+# Prints the latest revision.
 last() {
 	curl -qsS "$server_url/changes?after=now" |
 		sed -n 's/^{"seq":\([0-9]*\),.*"Mark".*/\1/p'
@@ -38,7 +38,7 @@ without_uploads() {
 
 serve --dir store
 
-# ---- An accident, and the way back with curl ----
+# ---- An accident, and its undo with curl ----
 # The reply is longer than sockets take at once, so the server makes it in many pieces.
 notes=$((20000 / one_in_few))
 long=$(printf "%0$((300 * one_in_few))d" 0)
@@ -59,15 +59,15 @@ curl -qsS -X PUT --data-binary changed "$server_url/keys/other"
 curl -qsSf -X POST "$server_url/compact" >/dev/null
 ask 200 "$server_url/changes?undo=$good&prefix=notes/"
 mv body back
-check "the way back is complete" sh -c 'tail -n 1 back | grep -q "\"cmd\":\"Mark\""'
-check "a removed key comes back" \
+check "the undo plan ends with a Mark" sh -c 'tail -n 1 back | grep -q "\"cmd\":\"Mark\""'
+check "the plan restores a deleted key" \
 	grep -q '^{"cmd":"Set","key":"notes/1","if_seq":0,"type":"text/plain","value":"good 1 ' back
-check "a new key goes" grep -q '^{"cmd":"Rm","key":"notes/new","if_seq":[1-9]' back
-check "others stay" sh -c '! grep -q "\"key\":\"other\"" back'
-# Somebody is faster.
+check "the plan deletes a new key" grep -q '^{"cmd":"Rm","key":"notes/new","if_seq":[1-9]' back
+check "the plan omits other keys" sh -c '! grep -q "\"key\":\"other\"" back'
+# A concurrent write comes before the undo.
 curl -qsS -X PUT --data-binary mine "$server_url/keys/notes/3"
 post back
-check "it is applied: $(cat body)" \
+check "the plan is applied with one conflict: $(cat body)" \
 	grep -q '^{"sets":'$((notes + 1))',"removes":1,"conflicts":1,"seq":' body
 ask 200 "$server_url/keys/notes/3"
 check "the newer value stays" grep -qx mine body
@@ -75,7 +75,7 @@ ask 200 "$server_url/keys/notes/large"
 same "the large value is back" large body
 # Once more does no harm.
 post back
-check "nothing happens twice: $(cat body)" grep -q '"conflicts":'$((notes + 2)), body
+check "a repeated plan only conflicts: $(cat body)" grep -q '"conflicts":'$((notes + 2)), body
 
 # In pages, of which one may have no line.
 : >paged
@@ -88,7 +88,7 @@ while :; do
 done
 ask 200 "$server_url/changes?undo=$good&prefix=notes/"
 sed '/"cmd":"Mark"/d; /^$/d' body >whole
-same "the pages are the whole" whole paged
+same "the pages add up to the whole plan" whole paged
 ask 400 "$server_url/changes?undo=$good&next=other"
 ask 400 "$server_url/changes?undo=$good&limit=0"
 ask 400 "$server_url/changes?limit=10"
@@ -102,7 +102,7 @@ has out '"notes/3"' '"other"'
 expect 0 undo --server "$server_url" --at "$good"
 assert_stdout 'sets 2\nremoves 0\nconflicts 0\n'
 keys >after
-same "all is as it was" before after
+same "the undo restores all keys" before after
 expect 0 undo --server "$server_url" --at "$good"
 assert_stdout 'sets 0\nremoves 0\nconflicts 0\n'
 expect 0 get --server "$server_url" --at "$now" notes/3
@@ -110,10 +110,10 @@ assert_stdout mine
 expect 0 get --server "$server_url" --versions notes/3
 sed 's/.*"cmd":\("[A-Z][a-z]*"\),\("size":[0-9]*\)\{0,1\}.*/\1 \2/' out | head -n 3 >earlier
 printf '"Set" "size":%d\n"Set" "size":4\n"Rm" \n' $((${#long} + 7)) >wanted
-same "the versions, the newest first" wanted earlier
+same "the versions are listed newest first" wanted earlier
 expect 0 export --server "$server_url" --at "$good"
 without_uploads <out >earlier
-same "the state of that time" before earlier
+same "an export has the earlier state" before earlier
 expect 1 get --server "$server_url" --at 1 notes/2
 expect 2 undo --server "$server_url" --at tomorrow
 assert_stderr 'must be a time ago'
@@ -126,7 +126,8 @@ next=$(sed -n 's/.*"next":"\([0-9]*\)"}$/\1/p' body)
 check "a page has a next one: $(cat body)" \
 	grep -q '^{"key":"notes/3","since":null,"versions":\[{.*},{.*}\],"next":"' body
 ask 200 "$server_url/keys/notes/3?history&next=$next"
-check "which is the last: $(cat body)" grep -q '"cmd":"Rm".*"cmd":"Set".*"next":null}$' body
+check "the second page is the last: $(cat body)" \
+	grep -q '"cmd":"Rm".*"cmd":"Set".*"next":null}$' body
 ask 200 "$server_url/keys/never?history"
 check "a key that never was has an empty list" grep -q '"versions":\[\],"next":null}$' body
 ask 200 "$server_url/keys/notes/3?at=0s"
@@ -156,9 +157,9 @@ expect 0 get --dir store --versions notes/3
 check "a directory has the versions, too" [ "$(count . out)" = 5 ]
 expect 0 export --dir store --at "$good"
 without_uploads <out >earlier
-same "the state of that time in a directory" before earlier
+same "a directory's export has the earlier state" before earlier
 
-# ---- Who may see it ----
+# ---- Permissions ----
 digest() {
 	printf %s "$1" | sha256sum | cut -d ' ' -f 1
 }

@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: what people type is understood, or answered with what to type instead, and then nothing
-# was done.
+# Promise: a wrong command line changes nothing, and the error says what to type instead.
 # Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
@@ -74,7 +73,7 @@ expect 2 set k -x
 assert_stderr 'type -- before it'
 
 # Too few and too many words.
-echo x | "$aryavarth" set k 2>err && fail "set without a value ends well"
+echo x | "$aryavarth" set k 2>err && fail "set without a value succeeds"
 assert_stderr 'an argument is missing. .*: aryavarth set KEY -$'
 expect 2 stat a b
 assert_stderr "too many arguments. .*: aryavarth stat 'two words'\$"
@@ -92,10 +91,10 @@ expect 2 watch --prefix a --prefix b
 assert_stderr 'give one --prefix'
 expect 2 import
 assert_stderr 'aryavarth import -$'
-check "nothing was made" [ ! -e data ]
+check "usage errors create no store" [ ! -e data ]
 check "the store is still there" [ -d store ]
 
-# Lengths of time.
+# Durations.
 expect 0 set --dir store --ttl 1h hour v
 expect 0 export --dir store --prefix hour
 ends=$(sed -n 's/.*"expires":\([0-9]*\),.*/\1/p' out)
@@ -103,12 +102,12 @@ check "1h is an hour" [ $((ends / 1000 - $(date +%s))) -gt 3500 ]
 expect 2 set --dir store --ttl 1M k v
 assert_stderr '--ttl takes seconds from 0 to .* or with a unit: 30s, 15m, 12h, 7d'
 
-# Only if there is none yet, from standard input, too.
+# --if-absent, also from standard input.
 expect 0 set --dir store --if-absent lock me
 expect 1 set --dir store --if-absent lock you
 assert_stderr '^Key exists: lock$'
 head -c 2000000 /dev/zero | "$aryavarth" set --dir store --if-absent lock - 2>err &&
-	fail "a large value takes the place of another"
+	fail "--if-absent overwrites a key with a large value"
 assert_stderr '^Key exists: lock$'
 expect 0 get --dir store lock
 assert_stdout 'me'
@@ -119,8 +118,8 @@ expect 1 get --dir store "$escape"
 check "no byte controls the terminal" [ "$(tr -d '\n -~\302\303\244' <err | wc -c)" -eq 0 ]
 assert_stderr '^Key not found: a\\x1b\[2J'
 
-# The figures of a directory have the names that a server uses.
+# The statistics of a directory have the names that a server uses.
 expect 0 stats --dir store --json
 check "stats --json is one line" [ "$(wc -l <out)" -eq 1 ]
-check "it counts keys" grep -q '^{"version":"[0-9.]*",.*"keys":3,.*}$' out
+check "stats --json counts the keys" grep -q '^{"version":"[0-9.]*",.*"keys":3,.*}$' out
 finish

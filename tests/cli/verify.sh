@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: verify reads every line and changes nothing; it says of each log what is wrong with it,
-# goes on with the others, and exits 3 where the store would not open, and 0 where it would.
+# Promise: `verify` reads every record, changes nothing, and reports the damage of each segment. It
+# exits with 3 if the store would not open, and else with 0.
 # Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
@@ -34,7 +34,7 @@ check "there are several logs" [ -e data/logs/3.log ]
 rm -rf intact
 cp -Rp data intact
 verify 0
-check "it has nothing to complain of" [ ! -s err ]
+check "an intact store causes no message" [ ! -s err ]
 for log in data/logs/*.log; do
 	lines=$(wc -l <"$log")
 	said "^${log##*/} bytes $(wc -c <"$log") lines $((lines)) sets [0-9]* removes [01] ok\$"
@@ -53,7 +53,7 @@ rm data/LOCK
 verify 0
 check "no lock is made" [ ! -e data/LOCK ]
 
-# What a crash leaves is told, and left.
+# The leftovers of a crash are reported, and not repaired.
 last=$(find data/logs -name '*.log' | sed 's/.*\///; s/\.log//' | sort -n | tail -n 1)
 size=$(wc -c <"data/logs/$last.log")
 printf '{"torn' >>"data/logs/$last.log"
@@ -70,7 +70,7 @@ said "^$last\\.log .* torn tail of 6 bytes"
 said '^leftover_files 1$'
 said '^foreign_files 1$'
 
-# Damage in two logs, each named with its place; the others are read all the same.
+# Damage in two segments is named with its offsets. The other segments are still read.
 rm -rf data
 cp -Rp intact data
 for n in 2 8; do
@@ -86,7 +86,7 @@ while read -r name line; do
 done <places
 said '^bad_logs 2$'
 check "the verdict comes last" [ "$(tail -n 1 out)" = 'verdict damaged' ]
-check "others are fine" [ "$(count ' ok$' out)" -gt 2 ]
+check "the other segments are ok" [ "$(count ' ok$' out)" -gt 2 ]
 assert_stderr "$(head -n 1 places | cut -d' ' -f1 | sed 's/\./\\./'): damaged at offset"
 
 # In the last log, damage has lines on both sides, and so numbers.
@@ -121,7 +121,7 @@ said '^removes 0$'
 said '^[0-9]*-[0-9a-f]*\.log bytes [0-9]* lines 3 sets 1 removes 1 ok$'
 said '^history_files 1$'
 
-# The store opens, but does not know all of its past.
+# The store opens, but its history is incomplete.
 offset=$(grep -bo 'fill a log soon: 1"' data/history/*.log | cut -d: -f1)
 printf 'X' | dd of="$(echo data/history/*.log)" bs=1 seek="$offset" conv=notrunc 2>/dev/null
 verify 0

@@ -56,7 +56,7 @@ Mark " ]
 status=0
 TMPDIR=$work/nowhere "$aryavarth" export >out 2>err || status=$?
 check "without a folder for it, export ends with 3, not $status" [ $status -eq 3 ]
-check "and names it" grep -q 'TMPDIR.*nowhere' err
+check "the error names TMPDIR" grep -q 'TMPDIR.*nowhere' err
 
 # Whoever reads only the beginning does not leave a process behind.
 ("$aryavarth" watch 2>err || :; echo yes >ended) | head -c 0
@@ -79,8 +79,8 @@ for round in 1 2; do
 	stop_server KILL
 	serve_data
 done
-check "watch has seen enough" wait "$watch_pid"
-check "watch has run enough" wait "$exec_pid"
+check "watch exits after the last change" wait "$watch_pid"
+check "watch --exec exits after the last change" wait "$exec_pid"
 check "watch has seen every change once" cmp wanted seen
 check "watch has run its command for every change once" cmp wanted run
 
@@ -98,8 +98,8 @@ check "the export of a server is that of its directory" cmp out of-server
 expect 0 export --changes --dir data
 grep -v '"cmd":"Mark"' out >of-directory
 grep -v '"cmd":"Mark"' changes >of-server
-check "its changes are those of its directory" cmp of-directory of-server
-check "they end with a Mark" [ "$(tail -n 1 out | jq -r .cmd)" = Mark ]
+check "the server's changes equal its directory's" cmp of-directory of-server
+check "the changes end with a Mark" [ "$(tail -n 1 out | jq -r .cmd)" = Mark ]
 
 # They lead to the same keys elsewhere.
 expect 0 import --dir restored changes
@@ -108,5 +108,5 @@ check "a large value comes back" cmp out large
 expect 0 export --dir data --prefix n/
 mv out wanted
 expect 0 export --dir restored --prefix n/
-check "small ones as well" cmp out wanted
+check "the small values are restored" cmp out wanted
 finish

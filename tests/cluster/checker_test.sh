@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: what judges the histories of tests/cluster/run finds each kind of wrong answer, and takes
-# no right one for wrong.
+# Promise: the linearizability checker of tests/cluster/run detects each kind of wrong response, and
+# accepts every correct history.
 # Tier: plain
 set -euo pipefail
 

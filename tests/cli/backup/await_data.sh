@@ -22,7 +22,7 @@ expect 0 backup --server "$url_a" empty
 put own 1
 put p/1 1
 start b --await-data
-check "the log says why" wait_for grep -q event=awaiting_data logb
+check "the log has awaiting_data" wait_for grep -q event=awaiting_data logb
 refused "$url_b/keys/own"
 refused -X PUT -d early "$url_b/keys/own"
 refused -X PUT -d early "$url_b/keys/aryavarth:places"
@@ -39,11 +39,11 @@ assert_stderr 'await-data'
 expect 1 places --server "$url_b"
 assert_stderr 'await-data'
 ask 503 "$url_b/readyz"
-check "the probe says why" grep -q '^\[-\]data failed' body
+check "/readyz names the missing data" grep -q '^\[-\]data failed' body
 ask 503 "$url_b/readyz?reads"
 ask 200 "$url_b/readyz?exclude=data"
 ask 200 "$url_b/metrics"
-check "the metric agrees" grep -q '^aryavarth_ready 0' body
+check "the metrics report not ready" grep -q '^aryavarth_ready 0' body
 
 # A move, and the restore of that shard after a lost disk.
 move p/ "$url_a" "$url_b"

@@ -58,7 +58,7 @@ state_at() {
 	# shellcheck disable=SC2046 # names without spaces
 	cat $(ls -v source/logs/*.log) | awk -F '[:,]' -v seq="$1" '$2 <= seq' >lines
 	"$aryavarth" import --dir state --max-value-bytes 1GiB lines >out ||
-		fail "the lines up to $1 are no store"
+		fail "the import of the log up to revision $1 failed"
 	contents state >wanted
 }
 
@@ -71,21 +71,22 @@ serve_as() {
 serve_as source
 source_url=$server_url
 head -c $((mib * 1048576 + 5)) /dev/urandom >large
-curl -sf -T large -H 'Content-Type: x/y' "$source_url/keys/large" || fail "a large value"
+curl -sf -T large -H 'Content-Type: x/y' "$source_url/keys/large" ||
+	fail "the PUT of a large value failed"
 
 # The backup begins and ends while three clients write. So does the one of the changes since then.
 load 1 2 3
 wait_for curl -sf -o /dev/null "$source_url/keys/k/1"
-curl -sf -o full "$source_url/changes" || fail "no backup"
+curl -sf -o full "$source_url/changes" || fail "the full backup failed"
 seq=$(last_seq full)
 check "the backup ends with a Mark" [ -n "$seq" ]
 # shellcheck disable=SC2086 # several processes
 wait $loaders
 load 4 5
-curl -sf -T large "$source_url/keys/again" || fail "a second large value"
-curl -sf -o part "$source_url/changes?after=$seq" || fail "no changes since $seq"
+curl -sf -T large "$source_url/keys/again" || fail "the PUT of a second large value failed"
+curl -sf -o part "$source_url/changes?after=$seq" || fail "the incremental backup after $seq failed"
 later_seq=$(last_seq part)
-check "more has happened" [ "$later_seq" -gt "$seq" ]
+check "the increment has a later revision" [ "$later_seq" -gt "$seq" ]
 # shellcheck disable=SC2086
 wait $loaders
 stop_server TERM
@@ -93,22 +94,23 @@ stop_server TERM
 sleep 1
 
 serve_as copy
-check "the backup is taken in" curl -sf -o answer -X POST -T full "$server_url/changes"
-check "its changes are counted" grep -q '^{"sets":[1-9][0-9]*,"removes":[0-9]*,"seq":[0-9]*}' answer
+check "the backup is imported" curl -sf -o answer -X POST -T full "$server_url/changes"
+check "the response counts the imported changes" \
+	grep -q '^{"sets":[1-9][0-9]*,"removes":[0-9]*,"seq":[0-9]*}' answer
 stop_server TERM
 state_at "$seq"
 contents copy >got
 check "the backup is the state at its seq" cmp wanted got
-check "that is something" [ "$(wc -l <got)" -gt 50 ]
+check "the restored state has over 50 lines" [ "$(wc -l <got)" -gt 50 ]
 
 # The later changes, for the copy and for a new store.
 serve_as copy
-check "the later changes are taken in" \
+check "the increment is imported" \
 	curl -sf -o answer -X POST -T part "$server_url/changes"
 stop_server TERM
 state_at "$later_seq"
 contents copy >got
-check "a copy follows" cmp wanted got
+check "the increment gives the later state" cmp wanted got
 cat full part >both
 expect 0 import --dir whole --max-value-bytes 1GiB both
 contents whole >got

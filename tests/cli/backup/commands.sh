@@ -102,7 +102,7 @@ expect 3 restore --dir never first_dir
 assert_stderr 'has no backup'
 check "a refused restore creates no store" [ ! -e never ]
 
-# ---- Input that is intact, but no backup file ----
+# ---- Input that is intact, but not a backup file ----
 ln -s "$(newest)" file_link
 restores second file_link
 printf BZh9 >packed.bz2
@@ -110,7 +110,7 @@ gzip -k second
 for input in 'packed.bz2 is compressed' 'second is an export' 'second.gz is an export'; do
 	expect 3 restore --dir never "${input%% *}"
 	assert_stderr "$input"
-	check "'$input' is all that is said" [ "$(wc -l <err)" = 1 ]
+	check "'$input' is the only message" [ "$(wc -l <err)" = 1 ]
 done
 mkfifo pipe
 for input in pipe -; do
@@ -207,7 +207,7 @@ for _ in 1 2 3 4; do
 	callers="$callers $!"
 done
 for caller in $callers; do
-	check "calls take turns" wait "$caller"
+	check "concurrent backups succeed" wait "$caller"
 done
 
 # ---- A directory; an older copy of it; a token for a part; another store ----
@@ -270,14 +270,15 @@ if [ -n "$can_trace" ]; then
 	young=$(newest)
 	dated 2001-01-01
 	LSAN_OPTIONS=detect_leaks=0 strace -o trace -e inject=pwrite64:error=ENOSPC:when=5 \
-		"$aryavarth" backup --server "$url_a" --keep 1 b 2>err && fail "no full disk"
+		"$aryavarth" backup --server "$url_a" --keep 1 b 2>err &&
+		fail "a backup succeeds on a full disk"
 	assert_stderr 'No space.*changes are saved'
 	remember seventh
 	mv "$(newest)" "$young"
 fi
 head -c 12000000 /dev/urandom >large
 ask 201 -T large "$url_a/keys/large"
-check "a file may be too large" sh -c "trap '' XFSZ; ulimit -f 1000
+check "a backup fails at the file size limit" sh -c "trap '' XFSZ; ulimit -f 1000
 	! '$aryavarth' backup --server $url_a b 2>err"
 assert_stderr 'earlier ones were kept'
 restores seventh b
@@ -295,7 +296,7 @@ expect 0 restore --dir new b
 expect 0 get --dir new large
 check "a large value comes back" cmp -s out large
 for option in '' --merge; do
-	check "a restore may find no room" sh -c "trap '' XFSZ; ulimit -f 10000
+	check "a restore fails at the file size limit" sh -c "trap '' XFSZ; ulimit -f 10000
 		! '$aryavarth' restore --dir cramped $option b 2>err"
 	assert_stderr "incomplete.*run the same command again"
 done
@@ -306,8 +307,9 @@ link_preload wrong_clock
 # back_at SECONDS: backs the directory up, with a clock that is ahead by so much.
 back_at() {
 	echo "$1" >clock
-	check "a backup at $1" env LD_PRELOAD="$work/wrong_clock.so" WRONG_CLOCK_FILE=clock \
-		"$aryavarth" backup --dir storea b 2>>err
+	check "a backup succeeds with the clock $1 s ahead" \
+		env LD_PRELOAD="$work/wrong_clock.so" WRONG_CLOCK_FILE=clock "$aryavarth" backup \
+		--dir storea b 2>>err
 }
 corrupt_record "$(newest)" '"part":20,'
 : >err
@@ -330,8 +332,8 @@ back 0
 move cars/ "$url_a" "$url_b"
 expect 0 backup --server "$url_a" --one-shard b
 back 0
-check "the folder of a shard stays that" [ ! -e b/manifest.jsonl ]
-check "that needs no word" [ ! -s err ]
+check "the folder of one shard gets no manifest" [ ! -e b/manifest.jsonl ]
+check "the backup of one shard is silent" [ ! -s err ]
 expect 3 restore --server "$url_b" b
 rm -r storec
 start c

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: what export prints, import brings back byte for byte; the lines of the stores that came
-# before are read in all their forms; and a bad line is named, and does no harm.
+# Promise: `import` restores the output of `export` byte for byte, and reads every form of the
+# predecessors' logs. A bad line is named, and does no harm.
 # Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
@@ -24,7 +24,7 @@ cat >article.log <<'END'
 END
 expect 0 import article.log
 assert_stdout 'files 1\nlines 4\nsets 3\nremoves 1\nskipped 0\n'
-check "it only tells of the new store" [ "$(count -v 'created a new store' err)" -eq 0 ]
+check "the only message announces the new store" [ "$(count -v 'created a new store' err)" -eq 0 ]
 expect 0 get username
 assert_stdout 'jane'
 expect 0 get email
@@ -36,7 +36,7 @@ assert_stdout '{"cmd":"Set","key":"email","value":"john@example.com"}
 {"cmd":"Set","key":"username","value":"jane"}\n'
 expect 0 verify
 
-# All that can be said of a value: in any order on the way in, in ours on the way out.
+# All attributes of a value: imported in any order, exported in a fixed one.
 sha=4c94485e0c21ae6c41ce1dfe7b6bfaceea5ab68e40a2476f50208e526f506080
 pipe_in about 0 <<END
 {"meta":{"b":"2","A":"\u0031"},"cmd":"Set","key":"k","sha256":"$sha","value":"v","encoding":"gzip"}
@@ -52,17 +52,17 @@ assert_stdout \
 cp out about.lines
 pipe_in about-again 0 <about.lines
 expect 0 export --dir about-again
-check "it is the same again" cmp -s out about.lines
+check "attributes survive a round trip" cmp -s out about.lines
 expect 1 get --dir about over
 pipe_in about 3 <<END
 {"cmd":"Set","key":"k","value":"v","meta":{"a b":"c"}}
 END
-check "it says which line, and why" grep -q 'line 1: field "meta".*token' err
+check "the error names the line and the bad metadata" grep -q 'line 1: field "meta".*token' err
 # A value that was edited, and its digest was not.
 pipe_in about 3 <<END
 {"cmd":"Set","key":"k","value":"w","sha256":"$sha"}
 END
-check "it says so of a digest, too" grep -q 'line 1: field "sha256" is not that of' err
+check "the error names a wrong digest" grep -q 'line 1: field "sha256" is not that of' err
 # import_parts STATUS SHA256: a value in two parts, which is johnjo.
 import_parts() {
 	pipe_in parts "$1" <<END
@@ -72,7 +72,8 @@ import_parts() {
 END
 }
 import_parts 3 "$sha"
-check "and of one of parts" grep -q 'line 3: field "sha256" is not that of' err
+check "the error names a wrong digest of a value in parts" \
+	grep -q 'line 3: field "sha256" is not that of' err
 expect 1 get --dir parts p
 import_parts 0 1ff8d90276df0b978e8a657d1c4b0368a99eb880b9c559eb466177821d520216
 expect 0 get --dir parts p
@@ -99,7 +100,7 @@ assert_stderr 'seed/logs/2.log is older than seed/logs/11.log'
 echo '{"cmd":"Rm","key":"between"}' >between
 expect 2 import --dir order seed/logs/11.log between ./seed/logs/2.log
 assert_stderr './seed/logs/2.log is older than seed/logs/11.log'
-check "nothing is made of logs in disorder" [ ! -e disordered ]
+check "segments out of order create no store" [ ! -e disordered ]
 
 # Odd keys and values, by way of the server: a command line cannot hold a NUL.
 head -c 65537 /dev/urandom >big
@@ -128,9 +129,9 @@ check "there is one line a key" [ "$(wc -l <exported)" -eq 8 ]
 true_of() {
 	[ "$(jq -s "$1" exported)" = true ]
 }
-check "jq reads it" true_of 'length == 8 and all(.cmd == "Set")'
+check "jq parses the export" true_of 'length == 8 and all(.cmd == "Set")'
 check "text stays text" true_of 'any(.key == "big.txt" and (.value | length) == 65537)'
-check "other bytes do not" true_of 'any(.key == "odd" and has("value_b64"))'
+check "binary values are base64" true_of 'any(.key == "odd" and has("value_b64"))'
 expect 0 import --dir odd-copy exported
 expect 0 export --dir odd-copy
 check "a round trip changes nothing" cmp exported out
@@ -140,7 +141,7 @@ expect 0 get --dir odd-copy odd
 check "odd bytes come back" cmp odd out
 "$aryavarth" export --dir odd-store | pipe_in odd-piped 0
 expect 0 export --dir odd-piped
-check "so does one through a pipe" cmp exported out
+check "a round trip through a pipe changes nothing" cmp exported out
 
 # Our own logs, compacted or not, with their checksums.
 expect 0 set --dir odd-store big gone
@@ -150,14 +151,14 @@ cp out exported
 expect 0 import --dir own odd-store/logs/0.log
 grep -q '^skipped [1-9]' out || fail "control lines are not counted as skipped"
 expect 0 export --dir own
-check "a log of ours is read" cmp exported out
+check "a segment can be imported" cmp exported out
 expect 0 import odd-store/logs/0.log --dir odd-store
 expect 0 export --dir odd-store
-check "even into its own store" cmp exported out
+check "a segment can be imported into its own store" cmp exported out
 sed 's/"key":"big"/"key":"pig"/' odd-store/logs/0.log >changed
 expect 3 import --dir changed-store changed
 assert_stderr '^aryavarth: changed, line [0-9]*: the checksum'
-check "nothing is made" [ ! -e changed-store ]
+check "a wrong checksum creates no store" [ ! -e changed-store ]
 
 # A prefix.
 expect 0 export --dir odd-store --prefix a/
@@ -183,9 +184,9 @@ assert_stderr 'missing'
 expect 3 import good "$work"
 assert_stderr 'directory'
 cksum data/logs/* >after
-check "nothing is changed" cmp before after
+check "a bad line changes no segment" cmp before after
 expect 3 import --dir fresh good bad
-check "nothing is made" [ ! -e fresh ]
+check "a bad line creates no store" [ ! -e fresh ]
 printf '{"cmd":"Set","key":"%0100d","value":"12345"}\n' 0 >long
 expect 3 import --max-key-bytes 99 long
 assert_stderr 'long, line 1: .*--max-key-bytes'
@@ -220,7 +221,7 @@ awk 'BEGIN { for (n = 0; n < 20000; n++)
 expect 0 import --dir many-store --rotate-bytes 64KiB many
 expect 0 export --dir many-store
 tail -n 5000 many >wanted
-check "the last 5000 are left" cmp wanted out
+check "the last 5000 writes win" cmp wanted out
 expect 0 verify --dir many-store
 
 # What the store refuses is told with its line; with no room at all that is the first one.

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: who has backups or a copy as the pages say gets all keys back after the server has lost
-# its disk. Until then nothing touches them, whatever runs, and whatever was interrupted.
+# Promise: the manual's backups and mirror restore all keys after the server has lost its disk.
+# Until then no job damages them, even if it is interrupted.
 # Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
@@ -41,7 +41,7 @@ block() {
 page_lines() {
 	block "$page" "$1" sh 1 >lines
 	check "$page has lines in $1" [ -s lines ]
-	check "$page: the lines in $1" env KV="$url" sh -e lines >said 2>&1
+	check "$page: the lines in $1 succeed" env KV="$url" sh -e lines >said 2>&1
 }
 
 begin() {
@@ -67,7 +67,7 @@ as_cron() {
 keys=0
 write() {
 	keys=$((keys + 1))
-	curl -sf -X PUT -d "value $keys" "$url/keys/$keys" || fail "key $keys"
+	curl -sf -X PUT -d "value $keys" "$url/keys/$keys" || fail "the PUT of key $keys failed"
 }
 
 # The keys and values of the server at $1.
@@ -89,8 +89,8 @@ use() {
 	page=$1
 	night=$(cron 1)
 	hour=$(cron 2)
-	check "$page has a line for the night" [ -n "$night" ]
-	check "and one for each hour" [ -n "$hour" ]
+	check "$page has a nightly job" [ -n "$night" ]
+	check "$page has an hourly job" [ -n "$hour" ]
 }
 
 # lose_disk_after STEPS: what was saved by then comes back.
@@ -106,7 +106,7 @@ lose_disk_after() {
 		night) as_cron "$night" ;;
 		hour) as_cron "$hour" ;;
 		esac
-		[ "$step" = begin ] || check "$steps: nothing to tell" [ ! -s mail ]
+		[ "$step" = begin ] || check "$steps: cron mails nothing" [ ! -s mail ]
 	done
 	contents "$url" >wanted
 	before=$(saved)
@@ -114,25 +114,25 @@ lose_disk_after() {
 	write
 	for command in "$hour" "$night" "$hour" "$night"; do
 		as_cron "$command" || :
-		check "$steps: cron tells the loss" grep -q 409 mail
+		check "$steps: cron reports the lost disk" grep -q 409 mail
 	done
 	check "$steps: the backup is untouched" [ "$(saved)" = "$before" ]
 	lose_disk
 	restore
 	contents "$url" >got
-	check "$steps: all is back" cmp wanted got
+	check "$steps: all keys are restored" cmp wanted got
 	as_cron "$hour" || :
-	check "$steps: the old backup does not go on" grep -q 409 mail
+	check "$steps: the old backup gets no increment" grep -q 409 mail
 	[ "$page" = "$script_page" ] || sleep 1 # the lines overwrite a file of the same second
 	begin
 	write
 	as_cron "$hour"
-	check "$steps: the new one does" [ ! -s mail ]
+	check "$steps: the new backup gets an increment" [ ! -s mail ]
 	contents "$url" >wanted
 	lose_disk
 	restore
 	contents "$url" >got
-	check "$steps: and brings back the rest" cmp wanted got
+	check "$steps: the new backup restores the later keys" cmp wanted got
 	stop_server TERM
 }
 
@@ -153,10 +153,10 @@ serve_at_address
 for _ in 1 2; do
 	write
 	check "the manual's job works" as_cron "$(cron 1)"
-	check "and has nothing to tell" [ ! -s mail ]
+	check "the manual's job is silent" [ ! -s mail ]
 	stop_server KILL
 	exits 3 as_cron "$(cron 1)"
-	check "cron tells that the server is away" [ -s mail ]
+	check "cron reports that the server is down" [ -s mail ]
 	serve_at_address
 done
 contents "$url" >wanted
@@ -184,21 +184,21 @@ for command in "$night" "$hour"; do
 		is_sampled || continue
 		write
 		as_cron "$begun"
-		check "complete after: $begun" newest_is_complete
+		check "the newest backup is complete after: $begun" newest_is_complete
 		stop_server KILL
 		as_cron "$command"
-		check "cron tells that the server is away" [ -s mail ]
-		check "complete without a server" newest_is_complete
+		check "cron reports that the server is down" [ -s mail ]
+		check "the newest backup stays complete without a server" newest_is_complete
 		serve_at_address
 		as_cron "$command"
-		check "it goes on" [ ! -s mail ]
+		check "the job succeeds once the server is back" [ ! -s mail ]
 	done
 done
 contents "$url" >wanted
 lose_disk
 restore
 contents "$url" >got
-check "all is back after interruptions" cmp wanted got
+check "all keys are restored after interruptions" cmp wanted got
 
 # newest: prints the keys and values that the newest file restores.
 newest() {
@@ -241,7 +241,8 @@ for first in $script_page $lines_page; do
 	write
 	expect 0 backup --server "$url" --keep 1 backup
 	check "backup continues $first" restores_current
-	check "and keeps its files" [ "$(cat backup/[0-9]*.jsonl | cksum)" = "$before" ]
+	check "backup keeps the files of $first" \
+		[ "$(cat backup/[0-9]*.jsonl | cksum)" = "$before" ]
 	write
 	as_cron "$night"
 	check "restore notices a later file of the lines" restores_current
@@ -304,7 +305,7 @@ accident() {
 	error)
 		resume no
 		check "$what fails" [ "$status" -eq 1 ]
-		check "$what says so" grep -q '^backup.sh: ' told
+		check "$what prints an error" grep -q '^backup.sh: ' told
 		;;
 	overlap)
 		check "$what: another 'full' works" script full
@@ -328,7 +329,7 @@ accident() {
 	fi
 	write
 	check "$what: the next run works" script add
-	check "$what: and saves all" is_current
+	check "$what: the next run saves all keys" is_current
 }
 
 use $script_page
@@ -349,7 +350,7 @@ accident kill full 2
 check "killed runs leave folders" ls -d backup/.part.* >/dev/null
 touch -t 200001010000 backup/.part.*
 script add
-check "a later run removes them" [ -z "$(find backup -name '.part.*')" ]
+check "a later run removes the leftover folders" [ -z "$(find backup -name '.part.*')" ]
 
 # refused ACTION PATTERN [CURL-OPTION...]: the script fails, says why, and changes no file.
 refused() {
@@ -374,7 +375,7 @@ rm backup/torn.jsonl
 
 # A restore finds the newest file in a copy without dates, and refuses one that was cut off.
 write
-check "a last full backup" script full
+check "a last full backup succeeds" script full
 contents "$url" >wanted
 lose_disk
 mkdir 'my [copy]'
@@ -384,14 +385,14 @@ last="my [copy]/$(cd backup && ls -t -- *.jsonl | head -n 1)"
 touch -t 200001010000 "$last"
 sed '$d' "$last" >'my [copy]/cut.jsonl'
 sh backup.sh restore 'my [copy]' "$url" >mail 2>&1 && fail "a restore takes a cut file"
-check "it names the file" grep -q 'cut.jsonl is incomplete' mail
-check "and sends nothing" [ -z "$(contents "$url")" ]
+check "the restore names the truncated file" grep -q 'cut.jsonl is incomplete' mail
+check "the refused restore writes no key" [ -z "$(contents "$url")" ]
 rm 'my [copy]/cut.jsonl'
 for source in 'my [copy]' "$last"; do
 	lose_disk
-	check "a restore from $source" sh backup.sh restore "$source" "$url" >mail
+	check "a restore from $source succeeds" sh backup.sh restore "$source" "$url" >mail
 	contents "$url" >got
-	check "brings back the newest keys" cmp wanted got
+	check "the restore has the newest keys" cmp wanted got
 done
 rm backup/*
 umask 022
@@ -420,7 +421,7 @@ done
 stop_server TERM
 serve_at_address
 
-# The copy.
+# The mirror.
 start copy --listen "${copy_url#http://}" --threads 1 --dir copy
 
 recipe() {
@@ -437,44 +438,44 @@ recipe 1 >lines
 (eval "$command") >told 2>&1 &
 watch_pid=$!
 write
-check "the copy follows" wait_for is_copied
+check "the mirror catches up" wait_for is_copied
 lose_disk
 write
 wait "$watch_pid"
-check "it says what has happened" grep -q 'was its disk lost' told
+check "the mirror reports the lost disk" grep -q 'was its disk lost' told
 (eval "$command") >told 2>&1
-check "and again when it is started again" grep -q 'was its disk lost' told
+check "the restarted mirror reports the lost disk again" grep -q 'was its disk lost' told
 contents "$copy_url" >got
-check "the copy is whole" cmp wanted got
+check "the mirror keeps all keys" cmp wanted got
 lose_disk
-(eval "$(recipe 3)") >told 2>&1 || fail "the copy does not come back"
+(eval "$(recipe 3)") >told 2>&1 || fail "the restore from the mirror failed"
 contents "$url" >got
-check "all is back from the copy" cmp wanted got
+check "all keys are restored from the mirror" cmp wanted got
 recipe 1 >lines
 # shellcheck disable=SC1091 # made above
 . ./lines
 (eval "$command") >told 2>&1 &
 watch_pid=$!
 write
-check "the copy follows again" wait_for is_copied
+check "the mirror catches up again" wait_for is_copied
 kill "$watch_pid"
 
-# With the number of the store, a reply that goes on breaks off where a Reset would come. Here the
-# restore of another store makes one necessary.
+# A watch with a store ID breaks off where a Reset would come. Here the restore of another store
+# causes the Reset.
 command curl -sN -o plain "$url/changes?after=now&follow" &
 plain_pid=$!
 command curl -sN -o sure "$url/changes?after=now&follow&store=$(cat store)" &
 sure_pid=$!
-check "both follow" wait_for grep -q Mark plain
-check "both follow" wait_for grep -q Mark sure
+check "the watch without a store ID begins" wait_for grep -q Mark plain
+check "the watch with a store ID begins" wait_for grep -q Mark sure
 curl -s "$copy_url/changes" | curl -sf -o /dev/null -X POST -T - "$url/changes" ||
-	fail "the other store is not taken in"
-check "one gets the Reset" wait_for grep -q Reset plain
+	fail "the import of the other store failed"
+check "the watch without a store ID gets a Reset" wait_for grep -q Reset plain
 kill "$plain_pid"
-wait "$sure_pid" && fail "the other reply ends as if it were complete"
-check "the other gets none" [ "$(count Reset sure)" -eq 0 ]
+wait "$sure_pid" && fail "the watch with a store ID ends without an error"
+check "the watch with a store ID gets no Reset" [ "$(count Reset sure)" -eq 0 ]
 stop_server TERM
 expect 3 export --changes --dir source --store 1
-check "the export says why" grep -q 'and not store 1' err
+check "the export names the store ID mismatch" grep -q 'and not store 1' err
 expect 2 export --dir source --store 1
 finish

@@ -140,7 +140,7 @@ expect 0 backup --dir storea fa
 assert_stderr 'is a shard.*use --server'
 expect 0 rm --dir storea before
 expect 0 backup --dir storea fa
-check "that is said once" [ ! -s err ]
+check "the next backup repeats no warning" [ ! -s err ]
 has_backups fa 1
 lines 2 fa before
 finish

@@ -14,6 +14,6 @@ need_python yaml jsonschema
 
 strace -o "$work/trace" true 2>/dev/null || { echo "skipped: strace does not work"; exit 77; }
 cd "$work" || exit 1
-check "each restore is one moment" "$python" "$top/tests/cli/backup/random_backups.py" \
-	"$aryavarth" "$seed" "$rounds"
+check "each restore gives a point-in-time state" \
+	"$python" "$top/tests/cli/backup/random_backups.py" "$aryavarth" "$seed" "$rounds"
 finish

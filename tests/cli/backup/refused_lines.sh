@@ -24,9 +24,9 @@ pipe_in() {
 serve --dir data
 head -c 2000000 /dev/zero >film
 curl -sf -o /dev/null -T film "$server_url/keys/film" || fail "PUT film"
-curl -sf -o all "$server_url/changes" || fail "no backup"
+curl -sf -o all "$server_url/changes" || fail "the backup failed"
 grep '"key":"film"' all >lacking
-check "it is one line" [ "$(wc -l <lacking)" -eq 1 ]
+check "the input has only the Set line" [ "$(wc -l <lacking)" -eq 1 ]
 post lacking 400
 check "the reply names the line" grep -q '"line":1' answer
 expect 3 import --server "$server_url" lacking

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: an import leaves a server as it leaves a directory. It is as strict, says the same, and
+# Promise: an import gives the same keys, validation and output on a server as in a directory, and
 # names the line that was refused.
 # Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
@@ -35,13 +35,13 @@ expect 0 import --dir local many odd
 cp out wanted
 serve --dir remote --max-value-bytes 4MiB
 expect 0 import --server "$server_url" many odd
-check "it says the same" cmp wanted out
-check "it says nothing else" [ ! -s err ]
+check "a remote import prints the same counts" cmp wanted out
+check "a remote import prints no warning" [ ! -s err ]
 status=0
 "$aryavarth" import --server "$server_url" - <many >out 2>err || status=$?
-check "again, from standard input" [ $status -eq 0 ]
+check "an import from standard input succeeds" [ $status -eq 0 ]
 ARYAVARTH_SERVER=$server_url run import odd
-check "by the environment" [ $status -eq 0 ]
+check "an import with ARYAVARTH_SERVER succeeds" [ $status -eq 0 ]
 check "no directory is made" [ ! -e data ]
 
 # A bad line: nothing is applied.
@@ -71,8 +71,9 @@ for where in "--dir partly" "--server $server_url"; do
 	expect 0 import $where partial
 	assert_stderr '^aryavarth: this backup is not complete: '
 done
-curl -sf -o answer -X POST -T partial "$server_url/changes" || fail "a partial backup"
-check "the reply says it as well" grep -q '"partial":true' answer
+curl -sf -o answer -X POST -T partial "$server_url/changes" ||
+	fail "the POST of a partial backup failed"
+check "the response marks the import as partial" grep -q '"partial":true' answer
 expect 0 rm part --server "$server_url"
 
 # A pipe may pause: what has come is applied, and nothing is lost, however long it takes. The server
@@ -89,7 +90,7 @@ echo '{"cmd":"Set","key":"paused/1","value":"1"}' >&3
 check "a line is applied before the next one comes" \
 	wait_for "$aryavarth" get paused/1 --server "$server_url"
 printf '{"cmd":"Set","key":"paused/2","value":"2"}\n{"cmd":"Set","key":' >&3
-check "and before the rest of the next one does" \
+check "a line is applied while the next is incomplete" \
 	wait_for "$aryavarth" get paused/2 --server "$server_url"
 sleep 3
 echo '"paused/3","value":"3"}' >&3
@@ -99,7 +100,7 @@ exec 3>&-
 status=0
 wait $import_pid || status=$?
 check "pauses that are longer than the time limits do no harm" [ $status -eq 0 ]
-check "all are counted" grep -q '^sets 4$' out
+check "all four writes are counted" grep -q '^sets 4$' out
 expect 0 get paused/4 --server "$server_url"
 for n in 1 2 3 4; do
 	expect 0 rm "paused/$n" --server "$server_url"
@@ -122,7 +123,7 @@ expect 0 export --dir local
 cp out wanted
 expect 0 export --dir remote
 check "both stores hold the same" cmp wanted out
-check "that is something" [ "$(wc -l <out)" -gt 20 ]
+check "the compared exports have over 20 lines" [ "$(wc -l <out)" -gt 20 ]
 expect 0 verify --dir remote
 
 # No server; a full disk, which takes removals.

@@ -76,10 +76,10 @@ archive && fail "archive.sh has appended"
 assert_stderr 409
 curl -sS "$server_url/changes?$resume&store=$(cat store)" >problem
 check "the problem names the timeline" grep -q 'changes-forgotten.*"timeline":[1-9]' problem
-check "it has the words that a released backup looks for" \
+check "the problem has the text that a released backup matches" \
 	grep -q 'is of another timeline here; was the disk rolled back?' problem
 curl -fsS "$server_url/changes?$resume" >feed
-check "a mirror begins again" grep -q '"cmd":"Reset"' feed
+check "a mirror gets a Reset" grep -q '"cmd":"Reset"' feed
 
 # The same snapshot again, and a backup of the directory.
 roll_back

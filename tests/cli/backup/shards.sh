@@ -99,12 +99,14 @@ expect 3 backup --dir single f
 assert_stderr 'backups of all shards'
 expect 0 backup --server "$url_b" --one-shard alone
 expect 0 backup --server "$url_b" alone
-check "a shard's folder stays that" [ "$(find alone -name '*.jsonl' | wc -l)" -eq 1 ]
+check "the folder of one shard gets no other shard" \
+	[ "$(find alone -name '*.jsonl' | wc -l)" -eq 1 ]
 start d
 start e
 expect 0 set --server "$url_d" aryavarth:places "{\"p/\":{\"state\":\"away\",\"at\":\"$url_b\"}}"
 expect 0 backup --server "$url_d" plain
-check "a client's value is no placement map" [ "$(find plain -name 'shard-*' | wc -l)" -eq 0 ]
+check "a client's value is not taken for a placement map" \
+	[ "$(find plain -name 'shard-*' | wc -l)" -eq 0 ]
 expect 0 backup --server "$url_d" f
 assert_stderr 'has no placement map'
 expect 0 rm --server "$url_d" aryavarth:places
@@ -122,12 +124,12 @@ for movement in "q/ $url_a $url_b" "q/ $url_b $url_a"; do
 	flock 9
 	"$aryavarth" backup --server "$url_a" f 2>meanwhile 9<&- &
 	backup_pid=$!
-	check "a is saved" wait_for has_grown "$size"
+	check "shard a is saved" wait_for has_grown "$size"
 	# shellcheck disable=SC2086 # these are words
 	move $movement
 	exec 9<&-
 	check "the backup begins again" wait $backup_pid
-	check "it is silent: $(cat meanwhile)" [ ! -s meanwhile ]
+	check "the repeated backup is silent: $(cat meanwhile)" [ ! -s meanwhile ]
 	has_saved changed
 done
 

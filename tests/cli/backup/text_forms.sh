@@ -13,8 +13,8 @@ for name in text binary; do
 	"$aryavarth" set --dir store "$name" - <"$name" || fail "set $name"
 done
 "$aryavarth" set --dir store --ttl 1h --type a/b 'k/{"' v || fail "set k"
-"$aryavarth" export --dir store --changes >plain || fail "export"
-"$aryavarth" export --dir store >wanted || fail "export"
+"$aryavarth" export --dir store --changes >plain || fail "export --changes failed"
+"$aryavarth" export --dir store >wanted || fail "export failed"
 
 gzip -c plain >gzip
 cat gzip gzip >gzip-twice
@@ -55,17 +55,17 @@ curl -sf -o answer -H 'Content-Encoding: gzip' -T gzip -X POST "$server_url/chan
 curl -sf -o answer -d @pretty "$server_url/changes" || fail "POST without newlines"
 expect 0 import --server "$server_url" array gzip utf16 pretty
 
-# An array is a batch for a server: all or nothing. The lines of a backup are none.
+# A server takes an array for a transaction, which cannot have the lines of a backup.
 code=$(curl -s -o answer -w '%{http_code}' --data-binary @array "$server_url/changes")
 check "an array of lines is refused" [ "$code" = 400 ]
-check "and it says what to do" grep -q 'jq -c' answer
+check "the problem suggests jq -c" grep -q 'jq -c' answer
 { printf '\357\273\277' && echo '[{"cmd":"Set","key":"text","value":"x","if_seq":0}]'; } >changes
 code=$(curl -s -o answer -w '%{http_code}' --data-binary @changes "$server_url/changes")
 check "a batch with a byte order mark is a batch" [ "$code" = 412 ]
 gzip -c changes >changes.gz
 code=$(curl -s -o answer -w '%{http_code}' --data-binary @changes.gz "$server_url/changes")
 check "a compressed batch is not taken for lines" [ "$code" = 400 ]
-check "and it says what to do" grep -q 'transaction .* gzip -d' answer
+check "the problem suggests gzip -d" grep -q 'transaction .* gzip -d' answer
 # names_utf16 METHOD PATH JSON: JSON in UTF-16 is refused, and the response says why.
 names_utf16() {
 	for encoding in UTF-16 UTF-16LE UTF-16BE; do
@@ -103,6 +103,6 @@ printf 'PK\003\004' >zip
 refused zip 'line 1: .*zip'
 jq -c . plain | sed '2s/^{/{"note":"x" /' >edited
 refused edited 'edited, line 2: not JSON'
-check "nothing was made of them" [ ! -e refused ]
+check "refused files create no store" [ ! -e refused ]
 
 finish

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: a store does not take the time before a restore for a time without keys, nor a number
-# inside a jump for a revision. That stays so after compactions, restarts, and in a cluster. A crash
-# hides no past. On a terminal, undo says how to undo it.
+# Promise: the history does not show the time before a restore as an empty store, and refuses a
+# revision inside a jump. That holds after compactions, restarts, and in a cluster. A crash hides no
+# history. On a terminal, `undo` prints how to revert it.
 # Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
@@ -152,9 +152,9 @@ assert_stdout 'sets 1\nremoves 1\nconflicts 0\n'
 check "scripts get no advice" test ! -s err
 undone=$(last)
 script -qc "'$aryavarth' undo --server $server_url --at $restored" /dev/null </dev/null >terminal
-check "a person learns the way back: $(cat terminal)" grep -q -e "--at $undone" terminal
+check "a terminal shows how to revert the undo: $(cat terminal)" grep -q -e "--at $undone" terminal
 expect 0 undo --server "$server_url" --at "$undone"
 ask 200 "$server_url/keys/a"
-check "the way back works" grep -qx mine body
+check "the undo is reverted" grep -qx mine body
 stop_server TERM
 finish

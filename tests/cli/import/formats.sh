@@ -75,10 +75,10 @@ assert_stderr 'type --format with env, csv'
 # At most 100 names of a kind, unless the run is dry.
 seq -f '{"key":"%g/","flags":0,"value":""}' 101 | jq -s . >folders.json
 expect 0 import folders.json
-equals "names" "$(count '(folder entries): ' err)" 100
+equals "the number of named entries" "$(count '(folder entries): ' err)" 100
 assert_stderr 'in all: 101 (folder entries); --dry-run names each'
 expect 0 import --dry-run folders.json
-equals "names in a dry run" "$(count '(folder entries): ' err)" 101
+equals "the number of named entries in a dry run" "$(count '(folder entries): ' err)" 101
 
 # The output blocks until the file has changed.
 { echo key,value && seq -f 'key%g,some value' 20000; } >edited.csv

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: a node that was away needs no copy, although the others have compacted, restarted and
-# changed the leader. When it has caught up, all nodes compact without a further write.
+# Promise: a node that was down needs no snapshot install, although its peers have compacted,
+# restarted and changed the leader. When it has caught up, all nodes compact without a further
+# write.
 # Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
@@ -13,8 +14,8 @@ cd "$work" || exit 1
 # overwrite WORD: writes 10 KB with WORD, and replaces that value.
 overwrite() {
 	printf '%s%010000d' "$1" 0 >value
-	check "a long value" ask_retrying 204 -T value "$url_1/keys/document"
-	check "a short value" ask_retrying 204 -X PUT -d short "$url_1/keys/document"
+	check "a long value is stored" ask_retrying 204 -T value "$url_1/keys/document"
+	check "a short value replaces it" ask_retrying 204 -X PUT -d short "$url_1/keys/document"
 }
 
 # is_dropped WORD: no node has WORD in its log.
@@ -23,7 +24,7 @@ is_dropped() {
 }
 
 start_steady --compact-stale-bytes 8k
-check "a first value" ask_retrying 201 -X PUT -d first "$url_1/keys/document"
+check "the first value is stored" ask_retrying 201 -X PUT -d first "$url_1/keys/document"
 overwrite replicated
 catch_up
 check "nothing is spared while all nodes follow" wait_for is_dropped replicated
@@ -37,11 +38,11 @@ check "node 2 is back" wait_for has_value 2 document short
 compaction=$!
 expect 0 compact --server "$url_2"
 check "the leader compacts" wait "$compaction"
-check "and spares what node 3 lacks" grep -q missed store1/logs/*.log
+check "the compaction spares the entries that node 3 lacks" grep -q missed store1/logs/*.log
 transfer_leadership 2 "$url_1"
 
 start_node 3 --compact-stale-bytes 8k
 check "node 3 catches up" wait_for has_value 3 document short
-grep -q too_far_behind log3 && fail "node 3 has needed a copy"
+grep -q too_far_behind log3 && fail "node 3 has needed a snapshot install"
 check "all nodes compact by themselves" wait_for is_dropped missed
 finish

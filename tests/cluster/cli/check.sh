@@ -35,10 +35,10 @@ for url in "$lead_url" "$follow_url"; do
 	check "$url names the paused node" wait_for reports "$url" "$failing does not keep up"
 done
 signal CONT "$other"
-check "it has caught up" wait_for is_healthy "$follow_url"
+check "the resumed node catches up" wait_for is_healthy "$follow_url"
 
 stop KILL "$other"
-check "a node is down" wait_for reports "$lead_url" "$failing is not connected"
+check "the leader names the killed node" wait_for reports "$lead_url" "$failing is not connected"
 expect 1 cluster --check --server "$other_url"
 
 rm -r "$work/store$other"
@@ -49,13 +49,14 @@ for url in "$lead_url" "$follow_url" "$(url_of "$other")"; do
 done
 expect 0 cluster --server "$lead_url"
 assert_stderr "$failing has lost its data"
-check "the table has no revision for it" has out "^$failing  *follower  *-  *- "
+check "the table has no revision for the wiped node" has out "^$failing  *follower  *-  *- "
 expect 1 cluster --check --json --server "$lead_url"
-check "the JSON says it" has out '"data_lost":true'
-check "the metrics" ask_retrying 200 "$lead_url/metrics"
-check "count it" has body '^aryavarth_cluster_members_failing [12]$'
-check "it is replaced" wait_for change_members replace "$failing" "$failing" --server "$lead_url"
-check "all are healthy again" wait_for is_healthy "$lead_url"
+check "the JSON reports the data loss" has out '"data_lost":true'
+check "the leader serves /metrics" ask_retrying 200 "$lead_url/metrics"
+check "the metrics count the failing node" has body '^aryavarth_cluster_members_failing [12]$'
+check "cluster replace succeeds" \
+	wait_for change_members replace "$failing" "$failing" --server "$lead_url"
+check "all nodes are healthy again" wait_for is_healthy "$lead_url"
 
 stop KILL "$other"
 stop KILL "$follower"
@@ -70,6 +71,7 @@ expect 0 import --dir "$work/store1" "$work/shard"
 peers=$host:7071
 start_node 1
 check "the shard is not ready" wait_for reports "$url_1" 'is not ready: .*PUT /places'
-check "it is told its keys" ask_retrying 204 -X PUT -d '{"":{"state":"here"}}' "$url_1/places"
-check "then it is healthy" wait_for is_healthy "$url_1"
+check "the shard accepts a placement map" \
+	ask_retrying 204 -X PUT -d '{"":{"state":"here"}}' "$url_1/places"
+check "the shard is healthy with its map" wait_for is_healthy "$url_1"
 finish

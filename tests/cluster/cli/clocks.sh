@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: a machine whose clock is wrong is reported everywhere, and does not lead. So values live
-# as long as they should. If no clocks agree, a machine leads all the same.
+# Promise: every node reports a node with clock skew, which does not stay the leader. So values keep
+# their TTLs. If no two clocks agree, the cluster still elects a leader.
 # Tier: tsan
 
 # shellcheck source=tests/lib/shell.sh
@@ -50,9 +50,9 @@ set_clock 1 18000
 for number in 1 2 3; do
 	begin $number
 done
-check "all are ready" wait_for answers '^ok$' "$url_1/readyz"
+check "node 1 is ready" wait_for answers '^ok$' "$url_1/readyz"
 # On a busy machine it may lead for a moment, until it has heard the clocks of both others.
-check "the wrong one does not lead" wait_for has_another_leader
+check "the skewed node is not the leader" wait_for has_another_leader
 set_clock 1 0
 is_silent() {
 	[ "$(command curl -s "$1/readyz")" = ok ]
@@ -65,7 +65,7 @@ await_agreement() {
 }
 await_agreement
 find_roles
-check "a lock" ask_retrying 201 -X PUT -d me "$lead_url/keys/lock?ttl=3600"
+check "a lock is acquired" ask_retrying 201 -X PUT -d me "$lead_url/keys/lock?ttl=3600"
 
 # The clock of the leader is set five hours ahead.
 wrong=$leader
@@ -74,66 +74,69 @@ wrong_url=$lead_url
 set_wrong() {
 	reports=$(count event=clock_wrong "$work/log$wrong")
 	set_clock "$wrong" 18000
-	check "node $wrong says so" wait_for has_new_report
+	check "node $wrong logs its clock skew" wait_for has_new_report
 }
 has_new_report() {
 	[ "$(count event=clock_wrong "$work/log$wrong")" -gt "$reports" ]
 }
 set_wrong
-check "another one leads" wait_for has_another_leader
+check "the skewed leader steps down" wait_for has_another_leader
 find_roles
-check "not the wrong one" [ "$leader" -ne "$wrong" ]
+check "the new leader is not the skewed node" [ "$leader" -ne "$wrong" ]
 for number in "$leader" $((6 - wrong - leader)); do
-	check "node $number reports it" wait_for sees "$number" "$wrong" 'ahead_ms=1[78]'
+	check "node $number logs the peer's clock skew" \
+		wait_for sees "$number" "$wrong" 'ahead_ms=1[78]'
 done
-check "it is ready" ask_retrying 200 "$wrong_url/readyz"
-check "and warns" has body '^\[!\]clock of .* is 1[78][0-9.]* s behind that of this node' '^ok$'
-check "the metrics" ask_retrying 200 "$lead_url/metrics"
-check "have the difference" \
+check "the skewed node is ready" ask_retrying 200 "$wrong_url/readyz"
+check "/readyz warns of the skew" \
+	has body '^\[!\]clock of .* is 1[78][0-9.]* s behind that of this node' '^ok$'
+check "the leader serves /metrics" ask_retrying 200 "$lead_url/metrics"
+check "the metrics have the skew" \
 	has body "^aryavarth_cluster_clock_ahead_seconds{member=\"$host:707$wrong\"} 1[78]"
 expect 0 cluster --server "$lead_url"
-check "the table has a column for it" grep -q "^$host:707$wrong .* +1[78][0-9.]*$" "$work/out"
+check "the table has a column for the skew" grep -q "^$host:707$wrong .* +1[78][0-9.]*$" "$work/out"
 expect 1 cluster --check --server "$lead_url"
 assert_stderr "$host:707$wrong has a clock that differs"
 expect 3 cluster lead "$host:707$wrong" --server "$lead_url" --timeout-ms 20000
 assert_stderr 'differs by more than a minute'
-check "the lock lives" ask_retrying 200 "$lead_url/keys/lock"
+check "the lock has not expired" ask_retrying 200 "$lead_url/keys/lock"
 
-# It is right again, and then that of the next leader is wrong.
+# That clock is corrected, and then the next leader's clock is skewed.
 set_clock "$wrong" 0
 await_agreement
 find_roles
 wrong=$leader
 set_wrong
-check "another one leads again" wait_for has_another_leader
+check "the second skewed leader steps down" wait_for has_another_leader
 find_roles
-check "the lock still lives" ask_retrying 200 "$lead_url/keys/lock"
+check "the lock survives the second skew" ask_retrying 200 "$lead_url/keys/lock"
 
-# The one that leads now is lost. The wrong one and a right one are left.
+# The leader dies. The skewed node and one with a correct clock are left.
 stop KILL "$leader"
 lost=$leader
 right=$((6 - wrong - lost))
 : >"$work/log$lost"
-check "the right one leads" wait_for claims_leadership "$right"
-check "and has the lock" ask_retrying 200 "$(url_of "$right")/keys/lock"
+check "the node with the correct clock is elected" wait_for claims_leadership "$right"
+check "the new leader has the lock" ask_retrying 200 "$(url_of "$right")/keys/lock"
 
 # Each has another time, so any may lead. A lock ends in time, although the next leader's clock is
 # hours behind.
 set_clock "$lost" 36000
 begin "$lost"
-check "the lost one is back" wait_for answers '^ok$' "$(url_of "$lost")/readyz"
+check "the restarted node is ready" wait_for answers '^ok$' "$(url_of "$lost")/readyz"
 for number in "$right" "$wrong"; do
-	check "node $number knows its clock" wait_for answers \
+	check "node $number measures the restarted node's skew" wait_for answers \
 		"clock_ahead_seconds{member=\"$host:707$lost\"} [0-9]\{5\}" \
 		"$(url_of "$number")/metrics"
 done
 expect 0 cluster lead "$host:707$lost" --server "$(url_of "$right")" --timeout-ms 20000
-check "a short lock" ask_retrying 201 -X PUT -d you "$(url_of "$lost")/keys/short?ttl=2"
+check "a lock with a short TTL is acquired" \
+	ask_retrying 201 -X PUT -d you "$(url_of "$lost")/keys/short?ttl=2"
 stop KILL "$lost"
 : >"$work/log$lost"
 find_roles
-check "a write" ask_retrying 201 -X PUT -d 1 "$lead_url/keys/new"
-check "the lock has ended" wait_for ask_retrying 404 "$lead_url/keys/short"
+check "the new leader accepts a write" ask_retrying 201 -X PUT -d 1 "$lead_url/keys/new"
+check "the short lock expires" wait_for ask_retrying 404 "$lead_url/keys/short"
 
 set_clock "$wrong" 0
 check "the clocks agree" wait_for sees "$right" "$wrong" clock_agrees

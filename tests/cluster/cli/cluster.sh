@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: what a store on one machine does, three machines that share one do, whichever of them a
-# client asks: large values, batches, conditions, expiry, removals by prefix, changes, compaction.
+# Promise: every node of a cluster offers what a single server does: large values, transactions,
+# preconditions, expiry, deletes by prefix, the change feed and compaction.
 # Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
@@ -22,25 +22,27 @@ same_everywhere() {
 }
 
 # All machines know who wrote, whichever of them was asked.
-check "a write with a token" ask_retrying 201 -H "Authorization: Bearer $(cat "$work/alice")" \
-	-X PUT -d x "$follow_url/keys/named"
+check "a write with a token succeeds" \
+	ask_retrying 201 -H "Authorization: Bearer $(cat "$work/alice")" -X PUT -d x \
+	"$follow_url/keys/named"
 names_alice() {
 	[ "$(cat "$work"/store?/logs/*.log | count '"key":"named".*"by":"alice"')" -eq 3 ]
 }
-check "all lines have its name" wait_for names_alice
+check "every node records the token's name" wait_for names_alice
 
 # Large values.
 head -c 5000000 /dev/urandom >"$work/large"
-check "a large value through a follower" ask_retrying 201 -T "$work/large" "$follow_url/keys/large"
-check "is the same everywhere" same_everywhere large "$work/large"
-check "a part of it" ask_retrying 206 -H 'Range: bytes=4999990-' "$other_url/keys/large"
+check "a follower forwards a large value" ask_retrying 201 -T "$work/large" "$follow_url/keys/large"
+check "all nodes have the large value" same_everywhere large "$work/large"
+check "a range request gets 206" ask_retrying 206 -H 'Range: bytes=4999990-' "$other_url/keys/large"
 leader_bytes() { curl -s "$lead_url/stats" | sed 's/.*"log_bytes":\([0-9]*\).*/\1/'; }
 bytes_before=$(leader_bytes)
-check "it is not there yet" ask_retrying 412 -H 'If-None-Match: *' -T "$work/large" \
-	"$other_url/keys/large"
-check "and no part of it is stored" test "$(leader_bytes)" -lt $((bytes_before + 100000))
+check "If-None-Match refuses a second upload" \
+	ask_retrying 412 -H 'If-None-Match: *' -T "$work/large" "$other_url/keys/large"
+check "no part of the refused upload is stored" \
+	test "$(leader_bytes)" -lt $((bytes_before + 100000))
 
-# Many at once are more than the connection to the leader takes.
+# Concurrent writes exceed the capacity of the connection to the leader.
 head -c 400000 "$work/large" >"$work/medium"
 many() {
 	seq 60 | sed "s|.*|url = \"$follow_url/keys/many/&\"\nupload-file = \"$work/medium\"|" \
@@ -48,15 +50,15 @@ many() {
 	command curl -s -Z --parallel-max 60 -K "$work/many" >"$work/body" 2>"$work/err" &&
 		[ ! -s "$work/body" ]
 }
-check "many values at once" many
-check "all are there" ask_retrying 200 "$other_url/keys?prefix=many/&count"
-check "all of them" has body '{"count":60}'
+check "concurrent writes succeed" many
+check "another follower counts the keys" ask_retrying 200 "$other_url/keys?prefix=many/&count"
+check "the count has all 60 keys" has body '{"count":60}'
 
-# A client that goes leaves nothing behind.
+# An aborted upload leaves nothing behind.
 live_bytes() {
 	ask_retrying 200 "$lead_url/stats" && sed 's/.*"live_bytes":\([0-9]*\).*/\1/' "$work/body"
 }
-check "a small value" ask_retrying 201 -X PUT -d 123456789 "$follow_url/keys/next"
+check "a small value is stored" ask_retrying 201 -X PUT -d 123456789 "$follow_url/keys/next"
 live=$(live_bytes)
 has_grown() {
 	[ "$(live_bytes)" -gt "$live" ]
@@ -69,57 +71,60 @@ is_as_before() {
 }
 command curl -s --limit-rate 2M -T "$work/large" "$follow_url/keys/gone" >"$work/gone" &
 client=$!
-check "parts arrive" wait_for has_grown
+check "the upload's parts are stored" wait_for has_grown
 end_process KILL $client
-check "they are dropped" wait_for is_as_before
-check "there is no value" ask_retrying 404 "$follow_url/keys/gone"
+check "the aborted upload's parts are dropped" wait_for is_as_before
+check "the aborted upload creates no key" ask_retrying 404 "$follow_url/keys/gone"
 
-# Batches and conditions.
-check "a batch" ask_retrying 200 "$follow_url/changes" \
+# Transactions and preconditions.
+check "a follower forwards a transaction" ask_retrying 200 "$follow_url/changes" \
 	-d '[{"cmd":"Set","key":"a","value":"1","if_seq":0},
 	{"cmd":"Set","key":"b","value":"2"},{"cmd":"Rm","key":"none"}]'
-check "one that fails" ask_retrying 412 "$follow_url/changes" \
+check "a transaction with a failing Check gets 412" ask_retrying 412 "$follow_url/changes" \
 	-d '[{"cmd":"Set","key":"a","value":"3"},
 	{"cmd":"Check","key":"b","if_seq":0}]'
-check "says why" has body '"index":1,"key":"b"'
+check "the problem names the failing Check" has body '"index":1,"key":"b"'
 printf 1 >"$work/one"
-check "and changes nothing" same_everywhere a "$work/one"
+check "the failed transaction changes nothing" same_everywhere a "$work/one"
 etag=$(curl -sI "$other_url/keys/a" | tr -d '\r' | sed -n 's/^ETag: //p')
-check "the ETag of one machine" ask_retrying 204 -X PUT -d 1 -H "If-Match: $etag" \
+check "one node's ETag matches on another" ask_retrying 204 -X PUT -d 1 -H "If-Match: $etag" \
 	"$follow_url/keys/a"
-check "holds on all, once" ask_retrying 412 -X PUT -d 1 -H "If-Match: $etag" "$lead_url/keys/a"
-check "where time goes" ask_retrying 204 -X PUT -d 1 -H 'Prefer: server-timing' "$follow_url/keys/a"
-check "is known" has head '^server-timing: queue;.*append;.*sync;'
+check "the outdated ETag gets 412" \
+	ask_retrying 412 -X PUT -d 1 -H "If-Match: $etag" "$lead_url/keys/a"
+check "a write that asks for Server-Timing succeeds" \
+	ask_retrying 204 -X PUT -d 1 -H 'Prefer: server-timing' "$follow_url/keys/a"
+check "Server-Timing has the commit's phases" has head '^server-timing: queue;.*append;.*sync;'
 
 # Expiry, and removal by prefix.
-check "a value that expires" ask_retrying 201 -X PUT -d x "$follow_url/keys/short?ttl=1"
+check "a value with a TTL is stored" ask_retrying 201 -X PUT -d x "$follow_url/keys/short?ttl=1"
 for url in "$url_1" "$url_2" "$url_3"; do
-	check "is gone in time" ask_retrying 404 -H 'If-None-Match: *' -H 'Prefer: wait=20' \
-		"$url/keys/short"
+	check "the value expires at $url" \
+		ask_retrying 404 -H 'If-None-Match: *' -H 'Prefer: wait=20' "$url/keys/short"
 done
-check "many are removed" ask_retrying 200 -X DELETE "$other_url/keys?prefix=many/"
-check "all of them" has body '{"deleted":60}'
-check "everywhere" ask_retrying 200 "$follow_url/keys?prefix=many/&count"
-check "none is left" has body '{"count":0}'
+check "a delete by prefix succeeds" ask_retrying 200 -X DELETE "$other_url/keys?prefix=many/"
+check "the delete reports 60 keys" has body '{"deleted":60}'
+check "another follower counts the prefix" ask_retrying 200 "$follow_url/keys?prefix=many/&count"
+check "the prefix is empty" has body '{"count":0}'
 
 # Each machine compacts its own logs, and knows when it has done that.
 catch_up
 for url in "$url_1" "$url_2" "$url_3"; do
-	check "a compaction" ask_retrying 200 -X POST "$url/compact?full"
-	check "works" has body '"result":"ok"'
-	check "another one" ask_retrying 200 -X POST "$url/compact?full"
-	check "finds nothing" has body '"selected_logs":0'
+	check "a full compaction gets 200" ask_retrying 200 -X POST "$url/compact?full"
+	check "the compaction reports ok" has body '"result":"ok"'
+	check "a second compaction gets 200" ask_retrying 200 -X POST "$url/compact?full"
+	check "the second compaction selects no segment" has body '"selected_logs":0'
 done
-check "the value is still there" same_everywhere large "$work/large"
+check "the large value survives the compactions" same_everywhere large "$work/large"
 
-# Changes go on at another machine, after the leader has stopped.
-check "the changes" ask_retrying 200 "$lead_url/changes?after=now"
+# The change feed resumes at another node after the leader has stopped.
+check "the leader serves the change feed" ask_retrying 200 "$lead_url/changes?after=now"
 seq=$(sed 's/{"seq":\([0-9]*\).*/\1/' "$work/body")
-check "a change" ask_retrying 204 -X PUT -d 5 "$follow_url/keys/a"
+check "a write before the failover succeeds" ask_retrying 204 -X PUT -d 5 "$follow_url/keys/a"
 stop TERM "$leader"
-check "a change without it" ask_retrying 204 -X PUT -d 6 "$follow_url/keys/b"
-check "is seen elsewhere" ask_retrying 200 "$other_url/keys/b"
-check "changes since then" ask_retrying 200 "$other_url/changes?after=$seq"
-check "are all there" has body '"key":"a".*"value":"5"' '"key":"b".*"value":"6"' '"cmd":"Mark"'
-check "and nothing else" [ "$(wc -l <"$work/body")" -eq 3 ]
+check "a write after the failover succeeds" ask_retrying 204 -X PUT -d 6 "$follow_url/keys/b"
+check "the other survivor serves the key" ask_retrying 200 "$other_url/keys/b"
+check "the feed resumes at another node" ask_retrying 200 "$other_url/changes?after=$seq"
+check "the resumed feed has both writes" \
+	has body '"key":"a".*"value":"5"' '"key":"b".*"value":"6"' '"cmd":"Mark"'
+check "the resumed feed has no other change" [ "$(wc -l <"$work/body")" -eq 3 ]
 finish

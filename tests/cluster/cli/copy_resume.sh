@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: a copy lacks the stale values that were spared for a lost node. It resumes inside a file
-# after a kill, and outlasts a compaction. `cluster` shows its progress, and calls no copying node a
-# follower. A node whose copy a purge has outdated votes only after the next copy. A slow write
-# does not make `cluster add` fail.
+# Promise: a snapshot install omits the stale values that were spared for a lost node. It resumes
+# inside a file after a kill, and outlasts a compaction. `cluster` shows its progress, and does not
+# yet call the node a follower. If a purge outdates the snapshot, the node votes only after the next
+# install. A slow write does not make `cluster add` fail.
 # Tier: tsan
 # shellcheck disable=SC2154 # set by shell.sh and cluster.sh
 
@@ -43,9 +43,9 @@ is_healthy() {
 
 # purge: drops a new entry from the logs of nodes 1 and 2.
 purge() {
-	check "a secret" ask_retrying 201 -X PUT -d secret "$url_1/keys/secret"
-	check "it is deleted" ask_retrying 204 -X DELETE "$url_1/keys/secret"
-	check "a later value" ask_retrying 204 -X PUT -d later "$url_1/keys/small"
+	check "a secret is stored" ask_retrying 201 -X PUT -d secret "$url_1/keys/secret"
+	check "the secret is deleted" ask_retrying 204 -X DELETE "$url_1/keys/secret"
+	check "a write follows the delete" ask_retrying 204 -X PUT -d later "$url_1/keys/small"
 	expect 0 compact --full --server "$url_2"
 	expect 0 compact --full --server "$url_1"
 }
@@ -53,12 +53,12 @@ purge() {
 start_steady
 stop KILL 3
 head -c 1000000 /dev/urandom >large
-check "a small value" ask_retrying 201 -X PUT -d first "$url_1/keys/small"
-check "a large value" ask_retrying 201 -T large "$url_1/keys/large"
+check "a small value is stored" ask_retrying 201 -X PUT -d first "$url_1/keys/small"
+check "a large value is stored" ask_retrying 201 -T large "$url_1/keys/large"
 for _ in 1 2 3 4 5 6; do
-	check "it is overwritten" ask_retrying 204 -T large "$url_1/keys/large"
+	check "the large value is overwritten" ask_retrying 204 -T large "$url_1/keys/large"
 done
-check "node 2 has it" wait_for has_file 2 large large
+check "node 2 has the large value" wait_for has_file 2 large large
 
 peers=$peers,$host:7074
 start_stuck 4
@@ -69,31 +69,31 @@ for url in "$url_1" "$url_4"; do
 done
 has table "ask another node"
 check "a follower shows the copy" wait_for shows_copy 4 "$url_2"
-check "the progress" ask_retrying 200 "$url_1/cluster?progress"
+check "/cluster?progress gets 200" ask_retrying 200 "$url_1/cluster?progress"
 has body '"copying":{"bytes":' '"copying":null'
-check "a plain request" ask_retrying 200 "$url_1/cluster"
-check "gets no progress" [ "$(count copying body)" -eq 0 ]
+check "/cluster gets 200" ask_retrying 200 "$url_1/cluster"
+check "/cluster omits the progress by default" [ "$(count copying body)" -eq 0 ]
 
 stop KILL 4
-check "a later write" ask_retrying 204 -X PUT -d second "$url_1/keys/small"
+check "a write succeeds while node 4 is down" ask_retrying 204 -X PUT -d second "$url_1/keys/small"
 start_node 4
 check "node 4 takes over" wait_for is_healthy
-check "it has kept its first MiB" [ "$(copied 4 kept_bytes)" -ge 1048576 ]
-check "and has got no stale values" [ "$(copied 4 bytes)" -lt 1000000 ]
-check "its copy is whole" wait_for has_file 4 large large
+check "the resumed install keeps its first MiB" [ "$(copied 4 kept_bytes)" -ge 1048576 ]
+check "the install omits stale values" [ "$(copied 4 bytes)" -lt 1000000 ]
+check "node 4 has the large value" wait_for has_file 4 large large
 
 # A voter copies the store, while the leader compacts.
 stop KILL 4
 purge
 start_stuck 4
 check "the voter's copy begins" wait_for has_first_mib 4
-check "it is no follower meanwhile" wait_for shows_copy 4 "$url_1"
-check "a draft" ask_retrying 201 -T large "$url_1/keys/draft"
-check "it is deleted" ask_retrying 204 -X DELETE "$url_1/keys/draft"
+check "the voter is shown as copying" wait_for shows_copy 4 "$url_1"
+check "a value is stored during the install" ask_retrying 201 -T large "$url_1/keys/draft"
+check "the value is deleted during the install" ask_retrying 204 -X DELETE "$url_1/keys/draft"
 expect 0 compact --server "$url_1"
 rm stuck
 check "the voter is back" wait_for has_value 4 small later
-check "after one copy" [ "$(count event=store_copied log4)" -eq 1 ]
+check "the voter has needed only one install" [ "$(count event=store_copied log4)" -eq 1 ]
 expect 0 cluster remove "$host:7074" --server "$url_1"
 stop KILL 4
 
@@ -114,5 +114,5 @@ has_voted() {
 	[ "$(count "event=member_votes address=$host:7073" log1)" -eq 2 ]
 }
 check "the new node votes" wait_for has_voted
-check "after its second copy" [ "$(count event=store_copied log3)" -eq 2 ]
+check "the new node has needed two installs" [ "$(count event=store_copied log3)" -eq 2 ]
 finish

@@ -16,5 +16,5 @@ count_expiries() {
 export ARYAVARTH_DEFAULT_TTL=30d
 start_steady
 check "the default applies" [ "$(count_expiries plain)" = 1 ]
-check "none overrides it" [ "$(count_expiries 'lasting?ttl=none')" = 0 ]
+check "ttl=none overrides the default" [ "$(count_expiries 'lasting?ttl=none')" = 0 ]
 finish

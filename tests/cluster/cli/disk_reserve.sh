@@ -17,10 +17,10 @@ mount_stores 16m
 # An election would leave the parts of an aborted upload, and compacting those would make room.
 start_steady
 head -c 3000000 /dev/zero | tr '\0' x >"$work/value"
-check "a large value" ask_retrying 201 -T "$work/value" "$url_1/keys/large"
-check "a small one" ask_retrying 201 -X PUT -d 1 "$url_1/keys/small"
+check "a large value is stored" ask_retrying 201 -T "$work/value" "$url_1/keys/large"
+check "a small value is stored" ask_retrying 201 -X PUT -d 1 "$url_1/keys/small"
 for number in 1 2 3; do
-	check "node $number has both" ask_retrying 200 "$(url_of "$number")/keys/small"
+	check "node $number has both values" ask_retrying 200 "$(url_of "$number")/keys/small"
 done
 for number in 1 2 3; do
 	stop TERM "$number"
@@ -32,10 +32,10 @@ election_ms=3000
 for number in 1 2 3; do
 	start_node "$number"
 done
-wait_for find_leader || { fail "a node leads"; finish; }
+wait_for find_leader || { fail "no leader is elected"; finish; }
 for url in "$url_1" "$url_2" "$url_3"; do
-	check "$url reads" ask_retrying 200 "$url/keys/small"
-	check "and passes the probe for reads" ask_retrying 200 "$url/readyz?reads"
+	check "$url serves reads" ask_retrying 200 "$url/keys/small"
+	check "$url is ready for reads" ask_retrying 200 "$url/readyz?reads"
 done
 check "a write is refused" ask_retrying 507 -X PUT -d 2 "$url_1/keys/small"
 check "a backup works" wait_for "$aryavarth" backup --server "$url_2" "$work/backup"

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: a machine of a cluster whose disk fails ends, so that it can be started again, and the
-# others go on. One that has no disk space for its vote waits until it has.
+# Promise: a node whose disk fails exits, so that it can be restarted, and its peers keep serving. A
+# node that cannot store its vote waits for disk space.
 # strace makes the calls fail. Skipped (77) where processes cannot be traced.
 # Tier: tsan
 # shellcheck source=tests/lib/shell.sh
@@ -36,29 +36,29 @@ ends() {
 	await_node_exit "$1" 3
 }
 
-# put N KEY VALUE: machine N stores it. While another machine begins to lead, that can fail.
+# put N KEY VALUE: writes through node N. That can fail during an election.
 put() {
 	curl -s -f -o "$work/body" -X PUT --data-binary "$3" "$(url_of "$1")/keys/$2"
 }
 
 start_all
 find_roles
-check "a write" ask_retrying 201 -X PUT --data-binary 1 "$lead_url/keys/one"
+check "a write succeeds" ask_retrying 201 -X PUT --data-binary 1 "$lead_url/keys/one"
 
-# The disk of a machine that follows.
+# A follower's disk fails.
 failing=$follower
 inject "$failing" -e trace=fdatasync -e inject=fdatasync:error=EIO
-check "the others take a write" wait_for put "$leader" two 2
-check "the machine ends" ends "$failing"
+check "the other nodes accept a write" wait_for put "$leader" two 2
+check "the failing follower exits" ends "$failing"
 start_node "$failing"
-check "it has everything after a new start" wait_for has_value "$failing" two 2
+check "the restarted follower catches up" wait_for has_value "$failing" two 2
 
 # How often a node has heard of a new leader, or has lost one.
 elections() {
 	cat "$work"/log? | count -e event=leader -e event=no_leader
 }
 
-# The disk of the machine that leads.
+# The leader's disk fails.
 fail_leader() {
 	find_roles
 	before=$(elections)
@@ -68,19 +68,19 @@ fail_leader() {
 		"$lead_url/keys/three")
 }
 fail_leader
-# It is slow under strace, so another one may have begun to lead before.
+# The leader is slow under strace, so another node may have been elected.
 while [ "$got" != 500 ] && [ "$(elections)" -ne "$before" ]; do
-	check "the machine that led before ends" ends "$failing"
+	check "the deposed leader exits" ends "$failing"
 	start_node "$failing"
 	fail_leader
 done
 # The others may have stored the write.
-check "nobody says that nothing was stored ($got)" [ "$got" = 500 ]
-check "the reply says so" grep -q outcome-unknown "$work/body"
-check "the machine that led ends" ends "$failing"
-check "the others go on" wait_for put "$follower" two 4
+check "the write gets 500, not $got" [ "$got" = 500 ]
+check "the problem is outcome-unknown" grep -q outcome-unknown "$work/body"
+check "the failing leader exits" ends "$failing"
+check "the survivors accept a write" wait_for put "$follower" two 4
 start_node "$failing"
-check "it follows after a new start" wait_for has_value "$failing" two 4
+check "the former leader catches up after a restart" wait_for has_value "$failing" two 4
 
 # A disk says only in a sync that it is full.
 waits_again() {
@@ -99,45 +99,46 @@ for role in follower leader; do
 	lack_space "$role"
 	check "writes go on" wait_for put "$other" two "$role"
 	end_injection
-	check "it goes on when it has space" wait_for has_value "$failing" two "$role"
+	check "the $role catches up when it has space" wait_for has_value "$failing" two "$role"
 done
 lack_space follower
 stop TERM "$failing"
 start_node "$failing"
 
-# A signal comes while it stops to begin anew. Its exit status says that it could not close.
+# A signal arrives while the node reopens its store. The exit status reports the failed close.
 find_roles
 failing=$follower
 stop TERM "$failing"
 start_node "$failing" --shutdown-delay-ms 3000
-check "it follows" wait_for put "$failing" two 8
+check "the restarted node accepts a write" wait_for put "$failing" two 8
 inject "$failing" -e trace=fdatasync,fsync -e inject=fdatasync,fsync:error=ENOSPC
 { put "$leader" two 5 || :; } &
 stops() {
 	curl -s "$(url_of "$failing")/readyz" | grep -q 'the server is stopping'
 }
-check "it stops" wait_for stops
+check "the failing node begins to stop" wait_for stops
 stop TERM "$failing" 3
 start_node "$failing"
 
-# It begins anew while somebody replaces its file of tokens.
+# The node reopens its store while its token file is being replaced.
 find_roles
 failing=$follower
 stop TERM "$failing"
 echo 'anyone admin -' >"$work/tokens"
 start_node "$failing" --tokens "$work/tokens" --probe-listen "$host:7270"
-check "the others take a write" wait_for put "$leader" two 6
-check "it serves with tokens" wait_for has_value "$failing" two 6
+check "the other nodes accept a write" wait_for put "$leader" two 6
+check "the node serves with a token file" wait_for has_value "$failing" two 6
 echo 'half of a li' >"$work/tokens"
 inject "$failing" -e trace=fdatasync -e inject=fdatasync:error=ENOSPC
 put "$leader" two 7 || :
-check "it waits for the right file" wait_for grep -q 'event=waiting.*--tokens' "$work/log$failing"
-check "it is alive meanwhile" ask 200 "http://$host:7270/livez"
-check "but not ready" ask 503 "http://$host:7270/readyz"
+check "the node waits for a valid token file" \
+	wait_for grep -q 'event=waiting.*--tokens' "$work/log$failing"
+check "the waiting node is live" ask 200 "http://$host:7270/livez"
+check "the waiting node is not ready" ask 503 "http://$host:7270/readyz"
 end_injection
 echo 'anyone admin -' >"$work/tokens"
-check "it goes on with that" wait_for has_value "$failing" two 7
-check "its probe port says so" wait_for ask 200 "http://$host:7270/readyz"
+check "the node resumes with a valid token file" wait_for has_value "$failing" two 7
+check "the probe port reports ready" wait_for ask 200 "http://$host:7270/readyz"
 
 # There is no space for a vote, and without it no machine can lead.
 find_roles
@@ -146,8 +147,8 @@ stop KILL "$leader"
 check "the machine says why it cannot vote" \
 	wait_for grep -q 'event=cluster_failed.*No space left' "$work/log$follower"
 end_injection
-check "it votes when it has space" \
+check "a leader is elected once the vote can be stored" \
 	wait_for grep -q 'event=leader .*this=' "$work/log$other"
 check "writes go on" wait_for put "$other" two 5
-check "on both machines" wait_for has_value "$follower" two 5
+check "the follower has the write" wait_for has_value "$follower" two 5
 finish

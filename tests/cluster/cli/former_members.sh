@@ -31,7 +31,7 @@ join() {
 	rm -rf "$work/store4"
 	start_node 4 --peers "$peers,$1" --peer-address "$1"
 	expect 0 cluster add "$1" --copy --server "$url_1" --timeout-ms 20000
-	check "$1 reads" wait_for ask_retrying 200 "$url_4/keys/a"
+	check "$1 serves reads" wait_for ask_retrying 200 "$url_4/keys/a"
 }
 
 # visit ADDRESS [FLAG]: a read replica joins, is removed, and is killed.
@@ -52,7 +52,7 @@ compaction_drops_upload() {
 }
 
 start_steady
-check "a value" ask_retrying 201 -X PUT -d 1 "$url_1/keys/a"
+check "a value is stored" ask_retrying 201 -X PUT -d 1 "$url_1/keys/a"
 sockets1=$(sockets "$pid_1")
 sockets2=$(sockets "$pid_2")
 
@@ -77,10 +77,10 @@ done
 # An address that was forgotten comes back.
 visit "$host:7101" --json
 
-check "the leader has only its members" wait_for has_peers "$pid_1" 2
-check "and their sockets" wait_for has_no_more_sockets "$pid_1" "$sockets1"
-check "a follower has only its members" wait_for has_peers "$pid_2" 2
-check "and their sockets" wait_for has_no_more_sockets "$pid_2" "$sockets2"
+check "the leader has threads only for members" wait_for has_peers "$pid_1" 2
+check "the leader leaks no sockets" wait_for has_no_more_sockets "$pid_1" "$sockets1"
+check "a follower has threads only for members" wait_for has_peers "$pid_2" 2
+check "the follower leaks no sockets" wait_for has_no_more_sockets "$pid_2" "$sockets2"
 
 # Node 3 has node 2 in --peers. The follower has room for new members when it is the leader.
 expect 0 cluster lead "$host:7073" --server "$url_1" --timeout-ms 20000

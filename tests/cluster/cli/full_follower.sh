@@ -37,8 +37,8 @@ begin() {
 
 fill_disk "$work/store$follower/filler"
 check "the follower finds its disk full" wait_for is_full
-check "it is ready for reads while it lacks nothing" ask_retrying 200 "$follow_url/readyz?reads"
-check "the others go on" ask_retrying 201 -X PUT -d 1 "$lead_url/keys/missed"
+check "the follower is ready for reads until it lags" ask_retrying 200 "$follow_url/readyz?reads"
+check "the other nodes accept a write" ask_retrying 201 -X PUT -d 1 "$lead_url/keys/missed"
 
 count=$(forwarded)
 curl -s -m 60 "$follow_url/readyz?reads" >"$work/probe" &
@@ -57,26 +57,28 @@ is_answered() {
 }
 check "the delete is answered" wait_for is_answered
 wait "$reader" "$deleter" "$prober"
-check "its answer names the cause" has absent '"status":503' 'disk is full.*nothing was stored'
-check "so does that of a read" has missed '"status":503' 'disk is full'
-check "it is no longer ready for reads" has probe 'read failed' '^not ready'
+check "the delete's 503 names the full disk" \
+	has absent '"status":503' 'disk is full.*nothing was stored'
+check "the read's 503 names the full disk" has missed '"status":503' 'disk is full'
+check "the lagging follower is not ready for reads" has probe 'read failed' '^not ready'
 check "the later value stays" ask_retrying 200 "$lead_url/keys/absent"
 
 count=$(forwarded)
 begin DELETE pending
 deleter=$!
 check "another delete is forwarded" wait_for has_forwarded $((count + 1))
-check "and the leader has decided it" ask_retrying 204 -X PUT -d 1 "$follow_url/keys/busy"
+check "the leader has handled the delete" ask_retrying 204 -X PUT -d 1 "$follow_url/keys/busy"
 fill_disk "$work/store$follower/filler"
 transfer_leadership "$other" "$lead_url"
 check "the follower cannot store the term" \
 	wait_for grep -q event=cluster_failed "$work/log$follower"
-check "it needs no restart" has "log$follower" 'event=read_only.*reopens the store by itself'
+check "the follower logs that it needs no restart" \
+	has "log$follower" 'event=read_only.*reopens the store by itself'
 wait "$deleter"
 check "the pending delete is refused" has pending '"status":503'
 rm "$work/store$follower/filler"
 wait_for has_value "$follower" absent kept ||
-	{ fail "the follower reopens"; finish; }
+	{ fail "the follower does not reopen its store"; finish; }
 
 unmount_stores
 finish

@@ -1,8 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: each machine of a cluster compacts for itself, and each has all changes in its logs and
-# its folder `history`, with the names of those who made them. One that copies the store begins its
-# history then.
+# Promise: each node compacts on its own, and keeps every change with its writer's name, in its log
+# or its archive. After a snapshot install, a node's history begins anew.
 #
 # It prints its seed; ARYAVARTH_SEED repeats a run.
 # Tier: tsan_soak
@@ -16,7 +15,7 @@ echo "ARYAVARTH_SEED=$seed"
 options="--rotate-bytes 16k --compact-stale-bytes 0 --tombstone-seconds 0"
 # shellcheck disable=SC2086 # these are words
 start_steady $options
-check "a first value" ask_retrying 201 -X PUT -d 0 "$url_1/keys/first"
+check "the first value is stored" ask_retrying 201 -X PUT -d 0 "$url_1/keys/first"
 
 # Which machine is asked for what: PUT, DELETE or a compaction.
 awk -v seed="$seed" 'BEGIN {
@@ -27,7 +26,7 @@ awk -v seed="$seed" 'BEGIN {
 	}
 }' >"$work/plan"
 
-# The numbers of all values that were written, with the values.
+# The revisions and values of all writes.
 n=0
 : >"$work/written"
 while read -r what machine key; do
@@ -44,13 +43,13 @@ while read -r what machine key; do
 	POST)
 		catch_up
 		for machine in 1 2 3; do
-			check "compaction $n" ask_retrying 200 -X POST \
+			check "compaction $n succeeds" ask_retrying 200 -X POST \
 				"$(url_of "$machine")/compact"
 		done
 		;;
 	esac
 done <"$work/plan"
-check "most were written" [ "$(wc -l <"$work/written")" -gt 150 ]
+check "most writes have succeeded" [ "$(wc -l <"$work/written")" -gt 150 ]
 
 # known N: the values that machine N knows, as in $work/written.
 known() {
@@ -64,7 +63,7 @@ for machine in 1 2 3; do
 		known $machine >"$work/known" && cmp -s "$work/known" "$work/wanted"
 	}
 	check "machine $machine has all values" wait_for has_all
-	check "some only in its history" ls "$work/store$machine/history/"*.log >"$work/files"
+	check "node $machine has an archive" ls "$work/store$machine/history/"*.log >"$work/files"
 done
 
 # The others forget what machine 3 lacks, so it copies the store.
@@ -72,18 +71,20 @@ stop TERM 3
 : >"$work/store3/history/1-00000000.log"
 for machine in 1 2; do
 	for value in 1 2 3; do
-		check "a value" ask_retrying 204 -X PUT -d $value "$(url_of $machine)/keys/first"
+		check "the key is overwritten" \
+			ask_retrying 204 -X PUT -d $value "$(url_of $machine)/keys/first"
 	done
-	check "a full compaction" ask_retrying 200 -X POST "$(url_of $machine)/compact?full"
+	check "node $machine compacts fully" \
+		ask_retrying 200 -X POST "$(url_of $machine)/compact?full"
 done
-check "a last value" ask_retrying 204 -X PUT -d 4 "$url_1/keys/first"
+check "a write follows the compactions" ask_retrying 204 -X PUT -d 4 "$url_1/keys/first"
 # shellcheck disable=SC2086 # these are words
 start_node 3 $options
 check "machine 3 copies the store" wait_for grep -q event=store_copied "$work/log3"
-check "its old history is gone" [ -z "$(ls "$work/store3/history")" ]
+check "the install removes the old archive" [ -z "$(ls "$work/store3/history")" ]
 says_since() {
 	ask_retrying 200 "$url_3/stats" && grep -q '"history_since":"20' "$work/body"
 }
-check "it says since when it knows all" wait_for says_since
+check "node 3 reports its history's horizon" wait_for says_since
 
 finish

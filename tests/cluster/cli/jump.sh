@@ -31,7 +31,7 @@ has_jumped() {
 		check "node $1 resets a feed at $after" has body '"cmd":"Reset"' '"key":"p/100"'
 	done
 	check "node $1 continues a later feed" ask_retrying 200 "$url/changes?after=$new"
-	check "without a Reset or a Jump" [ "$(count -e Reset -e Jump body)" -eq 0 ]
+	check "the later feed has no Reset or Jump" [ "$(count -e Reset -e Jump body)" -eq 0 ]
 }
 
 # shows_lag URL PATTERN: the node at URL ends node 3's row, of seq, lag and connection, with this.
@@ -62,25 +62,25 @@ done
 check "a limited token imports" \
 	ask_retrying 200 -H "Authorization: Bearer $(cat secret)" --data-binary @backup \
 	"$url_3/changes"
-check "a value of the cluster" ask_retrying 201 -X PUT -d 1 "$url_2/keys/own"
+check "the cluster stores its own value" ask_retrying 201 -X PUT -d 1 "$url_2/keys/own"
 own=$(revision "$url_2/keys/own")
 check "revision $own has not jumped" [ "$own" -lt 200 ]
 check "node 3 has caught up" wait_for shows_lag "$url_1" "$own *0  yes"
 stop TERM 3
 
-check "a restore through a replica" ask_retrying 200 --data-binary @backup "$url_2/changes"
+check "a restore through a replica succeeds" ask_retrying 200 --data-binary @backup "$url_2/changes"
 new=$(revision "$url_1/keys/p/50")
 check "revision $new is far above $old" [ "$new" -gt $((old + far)) ]
 check "an ETag of the cluster stays valid" \
 	ask_retrying 204 -X PUT -d 2 -H "If-Match: \"$own\"" "$url_2/keys/own"
-check "the same backup again" ask_retrying 200 --data-binary @backup "$url_1/changes"
+check "a repeated restore succeeds" ask_retrying 200 --data-binary @backup "$url_1/changes"
 new=$(revision "$url_1/keys/p/50")
 check "there is one Jump" [ "$(cat store1/logs/*.log | count -a '"cmd":"Jump"')" -eq 1 ]
 for url in "$url_1" "$url_2"; do
 	check "$url counts the Jump and 201 writes" wait_for shows_lag "$url" "$own *202  no"
 done
-check "the metrics" ask_retrying 200 "$url_1/metrics"
-check "count the same" has body "lag_records{member=\"$host:7073\"} 202\$"
+check "the leader serves /metrics" ask_retrying 200 "$url_1/metrics"
+check "the metrics report the same lag" has body "lag_records{member=\"$host:7073\"} 202\$"
 
 start_node 3
 for node in 1 2 3; do

@@ -179,10 +179,11 @@ pod_has_value() {
 follow 'Start a cluster'
 follow 'Run commands'
 token=$(cat admin.token)
-check "a write" ask_retrying 201 -u "admin:$token" -X PUT -d 1 "http://$host:8081/keys/photos/1"
+check "the cluster accepts a write" \
+	ask_retrying 201 -u "admin:$token" -X PUT -d 1 "http://$host:8081/keys/photos/1"
 follow 'Back up'
 check "the CronJob makes a backup" back_up
-check "which has the key" grep -rq photos/1 backup/1
+check "the backup has the key" grep -rq photos/1 backup/1
 
 if [ "${ARYAVARTH_CASES-}" = all ]; then
 	follow 'Await data'
@@ -230,10 +231,10 @@ check "four nodes vote" [ "$(count -e ' leader ' -e ' follower ' out)" -eq 4 ]
 
 follow 'Replace a lost volume'
 check "the pod gets ready on its new volume" wait_for is_ready aryavarth-2
-check "and has the value" pod_has_value 2
+check "the replaced pod has the value" pod_has_value 2
 
 check "the last pod can be removed" \
 	admin aryavarth-0 cluster remove aryavarth-3.aryavarth-peers:7070
 stop_pod TERM aryavarth-3
-check "the others are healthy without it" pod_has_value 0
+check "the remaining pods are healthy" pod_has_value 0
 finish

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: `cluster lead` lets another machine lead, whichever machine is asked, and no write fails
-# because of it. What cannot lead is refused with the reason.
+# Promise: `cluster lead` transfers the leadership, whichever node is asked, and fails no write. An
+# ineligible target is refused with the reason.
 # Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
@@ -20,7 +20,7 @@ writer=$!
 # lets N URL: machine N leads when the command is done.
 lets() {
 	expect 0 cluster lead "$host:707$1" --server "$2" --timeout-ms 20000
-	check "machine $1 leads" has out "^$host:707$1 *leader "
+	check "node $1 is the leader" has out "^$host:707$1 *leader "
 }
 lets "$follower" "$lead_url"
 lets "$other" "$other_url"
@@ -34,7 +34,8 @@ expect 3 cluster lead "$host:7079" --server "$lead_url" --timeout-ms 20000
 assert_stderr "$host:7079 is not a member"
 expect 2 cluster lead --server "$lead_url"
 assert_stderr 'needs one address'
-check "one change at a time" ask_retrying 400 -X POST "$lead_url/cluster?lead=a:1&remove=a:1"
+check "two changes in one request get 400" \
+	ask_retrying 400 -X POST "$lead_url/cluster?lead=a:1&remove=a:1"
 stop KILL "$other"
 is_missed() {
 	"$aryavarth" cluster --server "$lead_url" | grep -q "^$host:707$other .* no\b"

@@ -93,5 +93,5 @@ for each in $(seq 20); do
 	eval "wait \$lock$each" || :
 done
 echo "$(cut -d ' ' -f 1 steps | sort -u | wc -l) jobs have made $(wc -l <steps) steps"
-check "never two jobs at once" sort -c -n steps
+check "no two jobs overlap" sort -c -n steps
 finish

@@ -15,17 +15,18 @@ there=$other_url/keys/state
 here=$follow_url/keys/state
 head -c 2500000 /dev/zero | tr '\0' x >large
 
-check "lock" ask_retrying 200 -X PUT -d '{"ID":"one"}' "$there?lock"
-check "lock again" ask_retrying 200 -X PUT -d '{"ID":"one"}' "$here?lock"
-check "renew by a plain PUT" ask_retrying 204 -X PUT -d '{"ID":"one"}' "$there.lock"
+check "the lock is acquired" ask_retrying 200 -X PUT -d '{"ID":"one"}' "$there?lock"
+check "the holder acquires it again at another node" \
+	ask_retrying 200 -X PUT -d '{"ID":"one"}' "$here?lock"
+check "a plain PUT renews the lock" ask_retrying 204 -X PUT -d '{"ID":"one"}' "$there.lock"
 check "the lock is read" ask_retrying 200 "$here.lock"
-check "and is marked" has head '^aryavarth-meta-aryavarth-lock'
-check "renew" ask_retrying 200 -X PUT -d '{"ID":"one"}' "$there?lock&renew&ttl=1h"
+check "the renewed key is still marked as a lock" has head '^aryavarth-meta-aryavarth-lock'
+check "?renew renews the lock" ask_retrying 200 -X PUT -d '{"ID":"one"}' "$there?lock&renew&ttl=1h"
 check "the holder writes a large state" ask_retrying 201 -T large "$here?ID=one&fence"
-check "it is read" ask_retrying 200 "$there?fence"
-check "and is whole" cmp -s body large
-check "the holder writes a small one" ask_retrying 204 -X PUT -d last "$here?ID=one&fence"
-check "another one does not" ask_retrying 409 -X PUT -d other "$here?ID=two"
+check "another node serves the state" ask_retrying 200 "$there?fence"
+check "the large state is intact" cmp -s body large
+check "the holder writes a small state" ask_retrying 204 -X PUT -d last "$here?ID=one&fence"
+check "another client's write gets 409" ask_retrying 409 -X PUT -d other "$here?ID=two"
 
 has_new_parts() {
 	[ "$(cat "store$leader"/logs/*.log | count '"cmd":"Part"')" -gt "$1" ]
@@ -38,13 +39,13 @@ upload=$!
 exec 3>arriving
 cat large >&3
 check "the state is stored while it arrives" wait_for has_new_parts "$parts"
-check "force-unlock" ask_retrying 200 -X DELETE "$there?lock"
-check "the next one locks" ask_retrying 200 -X PUT -d '{"ID":"two"}' "$there?lock"
+check "force-unlock succeeds" ask_retrying 200 -X DELETE "$there?lock"
+check "a second client acquires the lock" ask_retrying 200 -X PUT -d '{"ID":"two"}' "$there?lock"
 exec 3>&-
 wait "$upload"
 check "the late state is refused" has late lock-lost
 check "the state is read" ask_retrying 200 "$here"
-check "and is the last one" has body '^last$'
+check "the late upload has not changed the state" has body '^last$'
 check "the former holder cannot renew" ask_retrying 423 -X PUT -d '{"ID":"one"}' \
 	"$here?lock&renew&ttl=1h"
 finish

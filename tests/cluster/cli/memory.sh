@@ -41,7 +41,7 @@ exec 3>arriving
 head -c 4000000 transaction >&3
 check "an unfinished request holds the leader's memory" wait_for leader_holds '> 3500000'
 check "the transaction is refused" forwards 503 POST /changes transaction
-check "by the leader" grep -q "leader's memory" body
+check "the problem names the leader's memory" grep -q "leader's memory" body
 check "a value is stored meanwhile" forwards 201 PUT /keys/value value
 kill "$client"
 wait "$client" || true
@@ -51,7 +51,7 @@ check "the request has ended" wait_for leader_holds '== 0'
 # A follower waits only 10 s for the result, which a slow build on a busy host may miss.
 check "the transaction is stored alone" wait_for forwards 200 POST /changes transaction
 check "a document is stored" forwards 201 PUT /keys/document document
-check "and patched" forwards 200 PATCH /keys/document document
+check "the document is patched" forwards 200 PATCH /keys/document document
 check "the leader has its memory back" wait_for leader_holds '== 0'
 
 start_node "$other"

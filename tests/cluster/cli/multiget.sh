@@ -27,7 +27,8 @@ stop KILL "$other"
 getter=$!
 "$aryavarth" run --server "$follow_url" '' -- true 2>"$work/run.err" &
 runner=$!
-check "no quorum, no read" [ "$(curl -s -o "$work/body" -w '%{http_code}' "$both")" = 503 ]
+check "a multi-get without a quorum gets 503" \
+	[ "$(curl -s -o "$work/body" -w '%{http_code}' "$both")" = 503 ]
 await_exit 3 $getter
 await_exit 3 $runner
 check "the command suggests its own option" has get.err 'latest writes; --stale reads'

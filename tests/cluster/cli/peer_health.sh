@@ -1,8 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: machines that share a store say once which others are lost and back, and for which ones
-# they wait if they are too few. One that was removed says so in its messages, in `cluster`, to
-# probes and when it ends.
+# Promise: a node logs once that a peer is lost or back, and which peers it needs for a quorum. A
+# removed node reports its removal in its log, in `cluster`, to probes and at its shutdown.
 # Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
@@ -10,7 +9,7 @@
 . "$(dirname "$0")/../../lib/cluster.sh"
 # shellcheck disable=SC2154 # set by shell.sh and cluster.sh
 
-# says N EVENT: machine N says so, and only once.
+# says N EVENT: node N logs EVENT exactly once.
 says() {
 	wait_for grep -q "event=$2" "$work/log$1" && [ "$(count "event=$2" "$work/log$1")" -eq 1 ]
 }
@@ -20,43 +19,45 @@ find_roles
 lost=$host:707$other
 stop KILL "$other"
 for number in $leader $follower; do
-	check "$number says who is lost" says "$number" "machine_lost address=$lost "
+	check "node $number logs the lost peer" says "$number" "machine_lost address=$lost "
 done
 start_node "$other"
 for number in $leader $follower; do
-	check "$number says who is back" says "$number" "machine_back address=$lost\$"
+	check "node $number logs the peer's return" says "$number" "machine_back address=$lost\$"
 done
-check "they were a majority" [ "$(cat "$work"/log? | count waiting_for_majority)" -eq 0 ]
+check "no node has logged a lost quorum" \
+	[ "$(cat "$work"/log? | count waiting_for_majority)" -eq 0 ]
 
-# Too few of them start.
+# Too few nodes start for a quorum.
 for number in 1 2 3; do
 	stop KILL "$number"
 done
 start_node 1
-check "it says for which others it waits" \
+check "node 1 logs the peers that it waits for" \
 	says 1 "waiting_for_majority missing=$host:7072,$host:7073 "
 expect 1 health --server "$url_1"
 assert_stderr "no leader; missing: $host:7072 $host:7073"
 start_node 2
-check "two are enough" wait_for are_ready 1
+check "two nodes are a quorum" wait_for are_ready 1
 start_node 3
 
-# One is removed.
-check "three again" wait_for are_ready 3
-check "one goes" wait_for change_members remove "$host:7073" --server "$url_1"
-check "it says so" says 3 removed
+# A node is removed.
+check "node 3 is ready again" wait_for are_ready 3
+check "cluster remove succeeds" wait_for change_members remove "$host:7073" --server "$url_1"
+check "node 3 logs its removal" says 3 removed
 expect 0 cluster --server "$url_3"
 assert_stderr "$host:7073 was removed from the cluster"
-check "also in the table" has out "^$host:7073 *removed "
+check "the table shows node 3 as removed" has out "^$host:7073 *removed "
 expect 1 health --server "$url_3"
 assert_stderr 'this node was removed'
 curl -s -o "$work/body" -X PUT -d 1 "$url_3/keys/a"
-check "no write" has body '"status":503'
-check "for this reason" has body 'this node was removed'
+check "the removed node refuses a write" has body '"status":503'
+check "the problem names the removal" has body 'this node was removed'
 stop TERM 3
-check "and says it again" [ "$(count 'event=removed .*was removed from' "$work/log3")" -eq 2 ]
+check "node 3 logs its removal again at shutdown" \
+	[ "$(count 'event=removed .*was removed from' "$work/log3")" -eq 2 ]
 start_node 3
-check "it says so again" says 3 removed
+check "node 3 logs its removal after a restart" says 3 removed
 expect 0 cluster --server "$url_1"
-check "the others are a cluster" [ "$(count "^$host" "$work/out")" -eq 2 ]
+check "the cluster has two members left" [ "$(count "^$host" "$work/out")" -eq 2 ]
 finish

@@ -18,7 +18,7 @@ writes=0
 
 write_at() {
 	writes=$((writes + 1))
-	check "write $writes" ask_retrying 201 -X PUT -d 1 "$(url_of "$1")/keys/k$writes"
+	check "write $writes succeeds" ask_retrying 201 -X PUT -d 1 "$(url_of "$1")/keys/k$writes"
 }
 
 # restart SIGNAL N ARGUMENT...: the other nodes take writes while node N is down. Then it does.
@@ -71,8 +71,8 @@ restart KILL 2 --peer-key "$new" --peer-key-also "$old"
 # This node has only the second key of the others, and copies the store with it.
 start_node 4 --peers "$peers,$host:7074" --peer-key "$old"
 check "a node joins" wait_for change_members add "$host:7074" --copy --server "$url_1"
-check "and has every write" wait_for has_all "$(url_of 4)"
-check "and leaves" wait_for change_members remove "$host:7074" --server "$url_1"
+check "the new node has every write" wait_for has_all "$(url_of 4)"
+check "the new node is removed" wait_for change_members remove "$host:7074" --server "$url_1"
 stop KILL 4
 for n in 1 2 3; do restart TERM $n --peer-key "$new"; done
 check "no write is lost" wait_for has_all "$url_1"
@@ -80,7 +80,8 @@ check "no write is lost" wait_for has_all "$url_1"
 stop TERM 3
 cp "$old" "$work/same.key"
 start_node 3 --peer-key "$old" --peer-key-also "$work/same.key"
-check "two equal keys do" wait_for grep -q 'option_ignored.*the same key' "$work/log3"
+check "two equal keys cause a warning" wait_for grep -q 'option_ignored.*the same key' "$work/log3"
 check "the old key is refused" wait_for grep -q 'event=peer_refused.*from 127\.' "$work/log1"
-check "its node cannot read" [ "$(curl -s -o /dev/null -w '%{http_code}' "$url_3/keys/k1")" = 503 ]
+check "a node with the old key cannot read" \
+	[ "$(curl -s -o /dev/null -w '%{http_code}' "$url_3/keys/k1")" = 503 ]
 finish

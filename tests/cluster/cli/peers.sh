@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: machines that are started with options that do not fit their cluster, or each other, say
-# which one is wrong and what to do, and serve nobody.
+# Promise: a node whose options conflict with its cluster or its peers names the wrong option and
+# the remedy, and serves no client.
 # Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
@@ -17,7 +17,7 @@ launch_node() {
 	launch "$1.log" --threads 1 --dir "$work/$1" --peers "$2" --peer-address "$3"
 }
 
-# says NAME TEXT: machine NAME says so.
+# says NAME TEXT: node NAME logs TEXT.
 says() {
 	wait_for grep -q -e "$2" "$work/$1.log" || {
 		fail "machine $1 does not say '$2':"
@@ -32,7 +32,7 @@ assert_stderr 'twice'
 expect 2 serve --dir "$work/x" --listen 127.0.0.1:0 --peers "$a,192.0.2.1:7070" --peer-address "$a"
 assert_stderr 'add --peer-key'
 
-# Two with data. The first that notices it ends.
+# Two nodes have data. The first to notice exits.
 expect 0 set --dir "$work/a" key a
 expect 0 set --dir "$work/b" key b
 launch_node a "$a,$b" "$a"
@@ -41,7 +41,7 @@ wait_for grep -q "both $a and $b have data" "$work/a.log" "$work/b.log" ||
 	fail "no machine says that both have data"
 end_children TERM
 
-# One that is not there, and one with another list.
+# A missing peer, and a peer with different --peers.
 rm -r "$work/b"
 launch_node a "$a,$b" "$a"
 says a "waiting_for_machine address=$b"

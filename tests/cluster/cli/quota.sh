@@ -15,7 +15,7 @@ limited_tokens >tokens
 election_ms=60000
 peers=$host:7071
 start_node 1 --tokens tokens
-check "node 1 leads" wait_for curl -sf -o /dev/null "$url_1/readyz"
+check "node 1 is ready" wait_for curl -sf -o /dev/null "$url_1/readyz"
 peers=$peers,$host:7072
 start_node 2 --tokens tokens
 expect 0 cluster add "$host:7072" --copy --server "http://x:root@${url_1#http://}" \

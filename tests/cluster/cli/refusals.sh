@@ -31,7 +31,7 @@ begin_asking() {
 	asking="$asking $!"
 }
 
-check "a value" ask_retrying 201 -X PUT -d old "$lead_url/keys/text"
+check "a value is stored" ask_retrying 201 -X PUT -d old "$lead_url/keys/text"
 each is_answered "$lead_url"
 each is_answered "$follow_url"
 

@@ -42,9 +42,9 @@ write "$url_1" "$url_2" "$url_3" "$url_4" "$url_5" "$url_6" &
 writer=$!
 for old in 1 2 3; do
 	new=$((old + 3))
-	check "machine $new is let in" wait_for change_members replace "$host:707$old" \
+	check "cluster replace accepts node $new" wait_for change_members replace "$host:707$old" \
 		"$host:707$new" --server "$(url_of $((old + 1)))"
-	check "machine $new takes the place of $old" wait_for is_new "$(url_of $new)" $new $old
+	check "node $new replaces node $old" wait_for is_new "$(url_of $new)" $new $old
 	stop TERM $old
 done
 touch "$work/done"

@@ -23,7 +23,7 @@ for url in "$url_1" "$url_2"; do
 	ask_retrying 200 "$url/readyz?reads&exclude=data"
 	ask_retrying 503 "$url/readyz?reads"
 	ask_retrying 503 -X PUT -d early "$url/keys/early"
-	check "an election is no data" grep -q awaiting-data body
+	check "an election does not end --await-data" grep -q awaiting-data body
 done
 expect 0 restore --server "$url_2" foreign
 expect 0 get --server "$url_2" 100

@@ -39,8 +39,8 @@ replica_stops() {
 	start_node 2
 	wait_for grep -q 'cluster_failed.*rolled back' log2 || { fail "node 2 goes on"; finish; }
 	await_node_exit 2 3
-	check "it says what to do" grep -q 'replace the node' log2
-	check "it has the lost write" grep -rq '"key":"gone1"' store2/logs
+	check "node 2 logs that it must be replaced" grep -q 'replace the node' log2
+	check "node 2 keeps the lost write" grep -rq '"key":"gone1"' store2/logs
 	! grep -rq '"key":"other' store2/logs || fail "node 2 has writes of both timelines"
 }
 
@@ -85,7 +85,7 @@ stop TERM 1
 cp -R store1 snapshot
 start_node 1
 put gone 1
-ask_retrying 200 "$url_2/keys/gone1" || fail "the replica has the write"
+ask_retrying 200 "$url_2/keys/gone1" || fail "the replica lacks the write"
 stop TERM 2
 mv store2 replica
 
@@ -116,7 +116,7 @@ replica_stops
 
 # After a second start, the terms differ.
 diverge
-check "node 1 leads" wait_for claims_leadership 1
+check "node 1 is the leader" wait_for claims_leadership 1
 stop TERM 1
 start_node 1
 put other 5
@@ -125,7 +125,7 @@ replica_stops
 # The leader can offer only a copy of its store.
 diverge
 put other 5
-ask_retrying 204 -X DELETE "$url_1/keys/other1" || fail "delete"
+ask_retrying 204 -X DELETE "$url_1/keys/other1" || fail "the delete failed"
 expect 0 compact --full --server "$url_1"
 replica_stops
 finish

@@ -31,13 +31,13 @@ cp -R store2 snapshot
 start_node 2
 check "node 2 follows" wait_for grep -q event=leader log2
 put first
-grep -q too_far_behind log2 && fail "a restart costs a copy"
+grep -q too_far_behind log2 && fail "a restart has caused a snapshot install"
 stop KILL 2
 roll_back first
 
 put second
 stop KILL 2
-check "a full compaction" ask_retrying 200 -X POST "$url_1/compact?full&consistency=stale"
+check "a full compaction succeeds" ask_retrying 200 -X POST "$url_1/compact?full&consistency=stale"
 roll_back second
 put third
 check "there was no election" [ "$(count event=leader log1)" -eq 1 ]

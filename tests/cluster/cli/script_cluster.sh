@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: script/cluster starts three machines that share a store, and with `places` three stores
-# between which a key moves while it changes. With `shards`, those are three clusters, and a leader
-# dies during a move. The lines that it prints work. It leaves no server.
+# Promise: script/cluster starts a cluster of three nodes, and with `places` three shards between
+# which a key moves while it changes. With `shards`, each shard is a cluster, and a leader dies
+# during a move. The commands that the script prints work. It leaves no server running.
 # Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
@@ -80,7 +80,8 @@ for to in $((port + 1)) $((port + 2)) "$port"; do
 	check "the clock goes on at $to" wait_for has_ticked
 	paste_line 'places --server'
 done
-check "it names the page" grep -q "http://127.0.0.1:$port/browse#key=clock/now" "$work/serve"
+check "the script prints the console's URL" \
+	grep -q "http://127.0.0.1:$port/browse#key=clock/now" "$work/serve"
 stop_script 3
 
 # On a busy machine, an election may come in between.

@@ -15,7 +15,7 @@ find_roles
 ask_retrying 201 -X PUT --data-binary first "$lead_url/keys/first"
 stop TERM "$follower"
 start_through slow "$follower" --peer-election-ms 500
-check "the slow one is ready" wait_for are_ready "$follower"
+check "the slow follower is ready" wait_for are_ready "$follower"
 # Each of these writes brings it a record while it still stores those before. `curl` alone would run
 # below a shell, and only that would end with the test.
 for writer in 1 2 3 4; do
@@ -37,9 +37,9 @@ is_sent() {
 	grep -q '^=> Send header' "$work/$1.trace"
 }
 for _ in 1 2 3 4 5; do
-	check "it has found a leader" wait_for has_leader
+	check "the slow follower finds a leader" wait_for has_leader
 	kill -s STOP "$lead_pid" "$other_pid"
-	check "it loses the leader" wait_for has_no_leader
+	check "the slow follower loses the leader" wait_for has_no_leader
 	rm -f "$work/put.trace" "$work/get.trace"
 	command curl -s -m 30 --trace-ascii % -o "$work/put" -X PUT --data-binary changed \
 		"$slow_url" 2>"$work/put.trace" &

@@ -18,16 +18,16 @@ start_all --peer-election-ms 3000
 find_roles
 mount -o remount,size=4m "$work/store$follower" || exit 1
 head -c 900k /dev/zero >"$work/value"
-check "a value that stays" ask_retrying 201 -X PUT --data-binary 1 "$lead_url/keys/one"
+check "a small value is stored" ask_retrying 201 -X PUT --data-binary 1 "$lead_url/keys/one"
 for n in {1..5}; do
-	check "value $n" ask_retrying 201 -T "$work/value" "$lead_url/keys/large/$n"
+	check "large value $n is stored" ask_retrying 201 -T "$work/value" "$lead_url/keys/large/$n"
 done
 is_known_as_full() {
 	ask 200 "$lead_url/cluster" && grep -q '"disk_full":true' "$work/body"
 }
 check "the leader learns of the full disk" wait_for is_known_as_full
-check "the deletes" ask_retrying 200 -X DELETE "$lead_url/keys?prefix=large/"
-check "a later write" ask_retrying 204 -X PUT --data-binary 2 "$lead_url/keys/one"
+check "the large values are deleted" ask_retrying 200 -X DELETE "$lead_url/keys?prefix=large/"
+check "a write follows the deletes" ask_retrying 204 -X PUT --data-binary 2 "$lead_url/keys/one"
 expect 0 compact --server "$lead_url"
 check "the follower catches up" wait_for has_value "$follower" one 2
 

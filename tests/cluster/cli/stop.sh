@@ -11,22 +11,24 @@
 . "$(dirname "$0")/../../lib/cluster.sh"
 # shellcheck disable=SC2154 # set by shell.sh and cluster.sh
 
-# The others mostly hear what is committed with the next sign of the leader, which comes late here.
+# Followers mostly learn the commit index from the next heartbeat, which comes late here.
 start_slowly() {
 	start_all --peer-election-ms 2000 --peer-heartbeat-ms 1000
 	find_roles
 }
 
-# put VALUE: the machine that leads stores it.
+# put VALUE: writes it at the leader.
 put() {
-	check "a write of '$1'" wait_for curl -s -f -X PUT --data-binary "$1" "$lead_url/keys/last"
+	check "the leader stores '$1'" \
+		wait_for curl -s -f -X PUT --data-binary "$1" "$lead_url/keys/last"
 }
 
 # has_last N VALUE: that is what the directory of machine N has, and nothing is left out.
 has_last() {
 	expect 0 get last --dir "$work/store$1"
 	assert_stdout "$2"
-	[ ! -s "$work/err" ] || { fail "machine $1 has more:"; sed 's/^/  | /' "$work/err"; }
+	[ ! -s "$work/err" ] ||
+		{ fail "reading the directory of node $1 warns:"; sed 's/^/  | /' "$work/err"; }
 }
 
 start_slowly
@@ -52,14 +54,14 @@ for order in 'leader follower other' 'follower other leader' 'follower leader ot
 	done
 done
 
-# One is killed before it hears that the last write is committed. On a busy machine the leader may
-# be faster. It may also not have put down yet that the write before is committed. So this is tried
-# again.
+# A follower is killed before it learns that the last write is committed. On a busy host the leader
+# may be faster, or the follower may not have recorded the previous commit yet. So this is retried.
 start_slowly
 leaves_out() {
 	put before
 	# A read makes the machine ask what is committed.
-	check "it is everywhere" ask_retrying 200 "$(url_of "$follower")/keys/last"
+	check "the follower has the previous write" \
+		ask_retrying 200 "$(url_of "$follower")/keys/last"
 	put after
 	stop KILL "$follower"
 	run get last --dir "$work/store$follower"
@@ -69,19 +71,19 @@ attempts=1
 until leaves_out || [ $attempts -eq 5 ]; do
 	attempts=$((attempts + 1))
 	start_node "$follower" --peer-election-ms 2000 --peer-heartbeat-ms 1000
-	check "it is ready" wait_for are_ready "$follower"
+	check "the restarted follower is ready" wait_for are_ready "$follower"
 done
 assert_stderr 'the last writes in .* are left out'
-check "it ends as ever, and not with $status" [ "$status" -eq 0 ]
+check "the command exits with 0, not $status" [ "$status" -eq 0 ]
 assert_stdout before
 expect 0 export --dir "$work/store$follower"
 assert_stderr 'are left out'
-check "the value is the one before" has out '"key":"last".*"value":"before"'
+check "the directory has the previous value" has out '"key":"last".*"value":"before"'
 
 # The advice for a node whose cluster is gone.
 assert_stderr 'aryavarth salvage'
 expect 0 salvage "$work/store$follower" "$work/copy"
 expect 0 export --dir "$work/copy"
 check "the copy has the last write" has out '"key":"last".*"value":"after"'
-check "and causes no warning" [ ! -s "$work/err" ]
+check "the copy's export has no warning" [ ! -s "$work/err" ]
 finish

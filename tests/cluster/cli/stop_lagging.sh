@@ -30,8 +30,8 @@ start_stalled
 # The value is larger than what the leader may have in flight. So the follower has not been sent the
 # last write, and needs a leader that still runs.
 head -c 12000000 /dev/zero | tr '\0' v >"$work/large"
-check "a large write" ask_retrying 201 -T "$work/large" "$lead_url/keys/large"
-check "the last write" ask_retrying 201 -X PUT -d acknowledged "$lead_url/keys/last"
+check "a large value is stored" ask_retrying 201 -T "$work/large" "$lead_url/keys/large"
+check "the last write is acknowledged" ask_retrying 201 -X PUT -d acknowledged "$lead_url/keys/last"
 
 signal TERM "$leader"
 check "the leader stops" wait_for grep -q event=stopping "$work/log$leader"
@@ -54,7 +54,8 @@ check "the leader does not warn" [ "$(count follower_behind "$work/log$leader")"
 rm -r "$work"/store?
 export ARYAVARTH_SHUTDOWN_TIMEOUT_MS=300
 start_stalled
-check "a write" ask_retrying 201 -X PUT -d acknowledged "$lead_url/keys/last"
+check "a write succeeds without the stalled follower" \
+	ask_retrying 201 -X PUT -d acknowledged "$lead_url/keys/last"
 signal TERM "$leader"
 await_node_exit "$leader" 0
 check "the leader warns" has "log$leader" 'level=warn event=follower_behind timeout_ms=300 '

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: a machine of a cluster that gets SIGTERM finishes the uploads that are arriving, whether
-# it leads or follows. The others have the values. A slow commit is no stalled client.
+# Promise: a leader or follower that gets SIGTERM finishes the uploads in progress, and its peers
+# have the values. A slow commit does not count as a stalled client.
 # Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
