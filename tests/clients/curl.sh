@@ -23,7 +23,7 @@ ask 201 -X PUT --data-binary hello "$key"
 ask 201 -X PUT --data-binary other "$url/keys/my+docs/x"
 ask 200 "$key"
 equals 'the value' "$(cat "$work/body")" hello
-equals 'its type' "$(field Content-Type)" 'text/plain; charset=utf-8'
+equals "the value's type" "$(field Content-Type)" 'text/plain; charset=utf-8'
 etag=$(field ETag)
 ask 200 "$url/keys/my%20docs%2F1%2B1%2F%2F2%252F3"
 equals 'the value by its other spelling' "$(cat "$work/body")" hello

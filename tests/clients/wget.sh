@@ -28,7 +28,7 @@ ask 201 --method=PUT --body-data=hello "$key"
 ask 201 --method=PUT --body-data=other "$url/keys/my+docs/x"
 ask 200 "$key"
 equals 'the value' "$(cat "$work/body")" hello
-equals 'its type' "$(field Content-Type)" 'text/plain; charset=utf-8'
+equals "the value's type" "$(field Content-Type)" 'text/plain; charset=utf-8'
 etag=$(field ETag)
 
 # wget itself encodes the blank.

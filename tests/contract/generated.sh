@@ -26,8 +26,9 @@ cp "$top/configure.ac" "$work/configure.ac"
 cp -R "$top/openapi" "$work/openapi"
 chmod -R u+w "$work"
 sed -i 's/^  summary: /&A different one, /' "$work/openapi/aryavarth.yaml"
-found=$("$python" "$work/build-aux/describe" --check) && fail "it sees no difference"
-[[ $(wc -l <<<"$found") = 2 ]] || fail "it sees not both: $found"
+found=$("$python" "$work/build-aux/describe" --check) &&
+	fail "describe --check misses a changed summary"
+[[ $(wc -l <<<"$found") = 2 ]] || fail "describe --check does not name both files: $found"
 "$python" "$work/build-aux/describe"
 "$python" "$work/build-aux/describe" --check
 
@@ -35,9 +36,11 @@ found=$("$python" "$work/build-aux/describe" --check) && fail "it sees no differ
 # that must follow.
 old=$(sed -n 's/^AC_INIT(\[Aryavarth\], \[\([^]]*\)\].*/\1/p' "$work/configure.ac")
 sed -i "/^AC_INIT/s/\[$old\]/[99.10]/" "$work/configure.ac"
-found=$("$python" "$work/build-aux/describe" --check) && fail "it misses the version"
-[[ $(wc -l <<<"$found") = 3 ]] || fail "it sees not all three: $found"
+found=$("$python" "$work/build-aux/describe" --check) &&
+	fail "describe --check misses a new version"
+[[ $(wc -l <<<"$found") = 3 ]] || fail "describe --check does not name all three files: $found"
 "$python" "$work/build-aux/describe"
-grep -qF '"version":"99.10"' "$work/openapi/aryavarth.json" || fail "no new version"
+grep -qF '"version":"99.10"' "$work/openapi/aryavarth.json" ||
+	fail "aryavarth.json lacks the new version"
 ! grep -lwF "$old" "$work"/openapi/* || fail "these still have version $old"
 finish

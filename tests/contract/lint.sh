@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: the description has an example for everything, open response schemas, and just the
-# problems that the server has; and what it lacks would be found.
+# Promise: the API description has an example for everything, open response schemas, and exactly the
+# server's problem types. The linter that checks this is tested too.
 # Tier: plain
 set -u
 
@@ -11,7 +11,7 @@ need_python yaml jsonschema
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 
-check "it finds what is lacking" "$python" "$contract/lint_test.py"
+check "the linter's own tests pass" "$python" "$contract/lint_test.py"
 serve --dir "$work/store"
 check "the server lists its problems" \
 	curl -sSf -H 'Accept: application/json' -o "$work/problems" "$server_url/problems"

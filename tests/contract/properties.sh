@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: whatever is asked, as the description lets it be asked or not, is answered as it is
-# described, and what was put is got. ARYAVARTH_SEED sets the choices, ARYAVARTH_REQUESTS how many
-# (10,000; of which ARYAVARTH_ONE_IN takes a part).
+# Promise: the responses to generated requests, valid or not, match the API description, and a GET
+# returns what was PUT. ARYAVARTH_SEED sets the choices, and ARYAVARTH_REQUESTS their number
+# (10,000, sampled by ARYAVARTH_ONE_IN).
 # Tier: tsan_soak
 set -u
 
@@ -15,10 +15,10 @@ need_python yaml jsonschema hypothesis
 . "$(dirname "$0")/../lib/shell.sh"
 
 cd "$work" || exit 1
-check "it finds a wrong server out" "$python" "$contract/properties_test.py"
+check "the property test detects a faulty server" "$python" "$contract/properties_test.py"
 serve --dir "$work/store" --durability never --max-value-bytes 4096 --listen 127.0.0.1:0 \
 	--cors-origin https://app.example
-check "the answers are as they are described" \
+check "all responses match the description" \
 	"$python" "$contract/properties.py" "$top/openapi/aryavarth.yaml" "${server_url##*:}" \
 	"$requests" "$seed"
 stop_server TERM

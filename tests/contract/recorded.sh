@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: every answer that a test saw is one that openapi/aryavarth.yaml describes, and a
-# successful one to a request of 0.4.0 fits that release's schemas. It runs after all others
-# (tests/local.mk), on what they recorded; and what it looks with is tested itself.
+# Promise: every response that a test has recorded matches openapi/aryavarth.yaml, and a successful
+# one to a request of 0.4.0 fits that release's schemas. This test runs last (tests/local.mk), and
+# also tests its validator.
 #
 # Each difference is printed as a line of curl. Of a stream that was cut, the complete lines are
 # checked.

@@ -61,7 +61,7 @@ serve_bucket() {
 	bucket_url=$(cat bucket.url)
 }
 
-# Starts the machines a, b and c of page $1 as it says, on this computer.
+# Starts the nodes a, b and c of page $1 on this host, by the page's command.
 serve_cluster() {
 	# Every test has loopback addresses of its own, on which every port is free.
 	net=127.$(($$ % 250 + 1)).$(($$ / 250 % 250))
@@ -74,7 +74,7 @@ serve_cluster() {
 			>serve.sh
 	for i in 1 2 3; do
 		sed "s/--dir data/--dir $i/; s/\(--peer-address $net\).1/\1.$i/" serve.sh >"$i.sh"
-		# On a busy machine, others would lead again and again.
+		# On a busy host, the leader would change again and again.
 		ARYAVARTH_PEER_ELECTION_MS=3000 sh "./$i.sh" 2>"$i.log" >/dev/null </dev/null &
 		copy_pid="$copy_pid $!"
 	done

@@ -90,7 +90,7 @@ eval "$(block 'A rate limit' 2)"
 try_limit 'amy #1' 'amy #2'
 expect 0 set rate/cat 2 --server "$kv"
 check "a full counter without a TTL refuses" fails allow cat
-check "the increment alone gives it no TTL" [ -z "$(header cat aryavarth-expires)" ]
+check "the increment alone gives the counter no TTL" [ -z "$(header cat aryavarth-expires)" ]
 
 define 'A rate limit'
 try_limit 'ann?incr=0#' bob
@@ -102,7 +102,7 @@ check "a refusal does not extend the window" [ "$(header cat etag)" = "$etag" ]
 
 expect 0 set rate/dan 1 --server "$kv"
 check "a counter without a TTL serves what it has left" [ "$(crowd dan)" -eq 1 ]
-check "and gets a TTL when it is full" [ -n "$(header dan aryavarth-expires)" ]
+check "a full counter gets a TTL" [ -n "$(header dan aryavarth-expires)" ]
 
 # With a window of a second, a user who keeps asking is served again, whatever the PUT has stored.
 eval "$(block 'A rate limit' | sed -e 's/ttl=1m/ttl=1/' -e '/^}/q')"
@@ -135,16 +135,16 @@ is_refused() {
 }
 
 line Sessions 2
-check "log in" line Sessions 3
+check "the login succeeds" line Sessions 3
 restart
 line Sessions 4
 check "the session survives a kill" grep -q '"user":"ann"' said
-check "log out" line Sessions 5
+check "the logout succeeds" line Sessions 5
 restart
 check "a late request does not bring the session back" is_refused
-check "log in again" line Sessions 3
+check "a second login succeeds" line Sessions 3
 lose_disk
-check "nor does one after a lost disk" is_refused
+check "a request after a lost disk does not revive the session" is_refused
 
 # ---- A job on one host at a time ----
 
@@ -163,9 +163,9 @@ is_turned_away() {
 }
 
 run_job 1h
-check "another host does not run it" is_turned_away
+check "another host does not run the job" is_turned_away
 restart
-check "nor after a kill of the server" is_turned_away
+check "the job's lock survives a kill of the server" is_turned_away
 end_process TERM "$job_pid" 143
 run_job 3
 lose_disk

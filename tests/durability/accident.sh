@@ -15,7 +15,7 @@ need_python yaml jsonschema
 for volume in ${ACCIDENT_VOLUMES:-tmpfs:48:70}; do
 	for nodes in 1 3; do
 		((nodes == 1)) || has_cluster_support || continue
-		check "$nodes of $volume" \
+		check "the undo succeeds with $nodes node(s) on $volume" \
 			"$python" "$top/tests/durability/accident.py" "$aryavarth" \
 			"$volume" "$nodes"
 	done

@@ -48,7 +48,7 @@ done
 check "there are several logs" [ -e data/logs/2.log ]
 mv data/logs/1.log lost
 expect 3 get key1
-check "it is not made anew" [ ! -e data/logs/1.log ]
+check "the missing segment is not recreated" [ ! -e data/logs/1.log ]
 mv lost data/logs/1.log
 expect 0 get key1
 

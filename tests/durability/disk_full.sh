@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: a full disk is answered, never acknowledged; what is there can be read, deletes are
-# taken from the reserve, and writes go on by themselves once there is room.
+# Promise: a write to a full disk is refused, never acknowledged. Reads still work, deletes use the
+# reserve, and writes resume by themselves once there is room.
 # Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
@@ -40,12 +40,12 @@ told() {
 
 serve --dir data "$reserve"
 check "a write is answered 507" [ "$(put new)" = 507 ]
-check "it says so as a problem" grep -q '"status":507' reply
-check "again" [ "$(put new)" = 507 ]
-check "the server's log has it once" [ "$(times_told disk_full)" -eq 1 ]
+check "the 507 has a problem body" grep -q '"status":507' reply
+check "a second write gets 507" [ "$(put new)" = 507 ]
+check "the server logs disk_full once" [ "$(times_told disk_full)" -eq 1 ]
 expect 1 health --server "$server_url"
 assert_stderr 'disk'
-check "it lives" curl -sf -o reply "$server_url/livez"
+check "the full server is live" curl -sf -o reply "$server_url/livez"
 check "a delete is taken" curl -sf -o reply -X DELETE "$server_url/keys/kept"
 stop_server TERM
 expect 1 get kept
@@ -64,21 +64,21 @@ while [ "$code" = 201 ] && [ $stored -lt 50 ]; do
 	[ "$code" != 201 ] || stored=$((stored + 1))
 done
 check "the disk is full after $stored values: 507, not $code" [ "$code" = 507 ]
-check "some were stored" [ $stored -gt 2 ]
-check "it says so as a problem" grep -q '"status":507' reply
-check "again" [ "$(put again)" = 507 ]
-curl -sf "$server_url/keys/piece1" | cmp - piece || fail "reading goes on"
-check "what was refused is not there" \
+check "some values were stored before the disk filled" [ $stored -gt 2 ]
+check "the 507 has a problem body" grep -q '"status":507' reply
+check "a second write gets 507" [ "$(put again)" = 507 ]
+curl -sf "$server_url/keys/piece1" | cmp - piece || fail "a read fails on the full disk"
+check "the refused value is not stored" \
 	[ "$(curl -s -o reply -w '%{http_code}' "$server_url/keys/again")" = 404 ]
 if has_command prlimit; then
 	prlimit --pid "$server_pid" --fsize=unlimited
 	check "writes go on when there is room" [ "$(put more)" = 201 ]
-	check "the server's log says so" wait_for told disk_has_room
+	check "the server logs disk_has_room" wait_for told disk_has_room
 	# The limit is not seen in the free space, so a slow test is told more often.
 	before=$(times_told disk_has_room)
-	check "again" [ "$(put more)" = 204 ]
-	check "it says so no more" [ "$(times_told disk_has_room)" -eq "$before" ]
-	check "it had said that the disk was full" told disk_full
+	check "a further write succeeds" [ "$(put more)" = 204 ]
+	check "disk_has_room is not logged again" [ "$(times_told disk_has_room)" -eq "$before" ]
+	check "the server has logged disk_full" told disk_full
 fi
 stop_server TERM
 expect 0 list --prefix piece

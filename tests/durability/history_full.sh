@@ -47,35 +47,37 @@ compact() {
 serve --dir "$disk/data" --compact-stale-bytes 0 --preallocate-bytes 0
 for n in 1 2 3 4; do
 	for again in {1..15}; do
-		check "PUT key $again" put key 201 204
+		check "overwrite $again succeeds" put key 201 204
 	done
-	check "compaction $n" compact
+	check "compaction $n succeeds" compact
 done
 kept=$(history_bytes)
 check "earlier values take more than is free: $kept bytes" [ "$kept" -gt "$(free_bytes)" ]
 expect 0 compact --server "$server_url"
-check "compact names them" grep -qx "history_bytes $kept" out
+check "compact prints the history's size" grep -qx "history_bytes $kept" out
 truncate -s 45M film
-check "an upload that base64 makes too large" ask 507 -T film "$server_url/keys/film"
-check "leaves the server ready" ask 200 "$server_url/readyz"
-check "the statistics" ask 200 "$server_url/stats?history"
-check "have none of its parts" grep -q '"log_bytes":[0-9]\{6\},' body
-check "and all history" grep -q '"history_since":null,"history_dropped_early":false' body
+check "an upload that base64 makes too large gets 507" ask 507 -T film "$server_url/keys/film"
+check "the server stays ready" ask 200 "$server_url/readyz"
+check "/stats?history gets 200" ask 200 "$server_url/stats?history"
+check "the log has no part of the refused upload" grep -q '"log_bytes":[0-9]\{6\},' body
+check "the refused upload has cost no history" \
+	grep -q '"history_since":null,"history_dropped_early":false' body
 for n in {1..10}; do
-	check "PUT other$n" put "other$n" 201
+	check "PUT other$n succeeds" put "other$n" 201
 done
 
 fill_disk "$disk/foreign"
-check "a write has the space of earlier values" put new 201
+check "a write reclaims space from the history" put new 201
 check "a delete is taken" remove other1
-check "some of them have gone" [ "$(history_bytes)" -lt "$kept" ]
-check "the newest have stayed" [ "$(history_bytes)" -gt $((kept / 4)) ]
-check "with a warning" wait_for grep -q \
+check "the history has shrunk" [ "$(history_bytes)" -lt "$kept" ]
+check "the newest history is kept" [ "$(history_bytes)" -gt $((kept / 4)) ]
+check "the early drop logs a warning" wait_for grep -q \
 	'history_dropped_early reason=free_space .* reaches_back_seconds=.*--history-except' serve
 check "writes go on" wait_for put new 201 204
-check "a delete is taken then, too" remove other2
-check "the statistics" ask 200 "$server_url/stats?history"
-check "say so" grep -q '"history_since":"20[^"]*","history_dropped_early":true' body
+check "a delete succeeds after the drop" remove other2
+check "/stats?history gets 200 after the drop" ask 200 "$server_url/stats?history"
+check "/stats reports the early drop" \
+	grep -q '"history_since":"20[^"]*","history_dropped_early":true' body
 rm "$disk/foreign"
 stop_server TERM
 expect 0 verify --dir "$disk/data"

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: if a whole line is gone from a log, the store does not open, and verify and salvage say
-# so. Revisions that a node has skipped after a crash are no loss.
+# Promise: if a whole record is missing from a segment, the store does not open, and `verify` and
+# `salvage` report it. Revisions that are skipped after a crash do not count as lost.
 # Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
@@ -21,7 +21,7 @@ is_lost() {
 	expect 1 salvage data new
 	check "salvage says '$1': $(cat out)" \
 		grep -q "^0.log: lines are missing before byte.*$1" out
-	check "and nothing else: $(cat out)" grep -qx 'losses 1' out
+	check "salvage reports exactly one loss: $(cat out)" grep -qx 'losses 1' out
 }
 
 for value in apple pear; do
@@ -47,7 +47,7 @@ check "a group is stored" curl -sf -X POST -T group -o reply "$server_url/change
 is_confirmed() {
 	grep -q "\"durable\":$(log_bytes killed)," killed/WATERMARK
 }
-check "and confirmed" wait_for is_confirmed
+check "the watermark covers the group" wait_for is_confirmed
 stop_server KILL
 without killed '/"key":"b"/'
 is_lost 'seq 3 is lost'
@@ -75,7 +75,7 @@ if has_cluster_support; then
 	peer=$host:7071
 	serve --dir shared --peers "$peer" --peer-address "$peer"
 	for value in apple pear plum; do
-		check "PUT $value" \
+		check "PUT $value succeeds" \
 			wait_for command curl -sf -X PUT -d $value "$server_url/keys/fruit"
 	done
 	stop_server TERM

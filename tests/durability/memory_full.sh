@@ -12,6 +12,7 @@ need_python yaml jsonschema
 
 for name in node undo cluster; do
 	[[ $name != cluster ]] || has_cluster_support || continue
-	check "case $name" "$python" "$top/tests/durability/memory_full.py" "$aryavarth" "$name"
+	check "the case $name passes" \
+		"$python" "$top/tests/durability/memory_full.py" "$aryavarth" "$name"
 done
 finish

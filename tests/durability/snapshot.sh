@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: with a SNAPSHOT the program says what it says without one, whatever became of the file,
-# the process or the logs in between. A damaged one is reported and not used. Damage to lines that
-# were not read is reported while the server runs.
+# Promise: a store has the same contents with and without its hint file (SNAPSHOT), whatever
+# happened to the file, the process or the log. A damaged hint file is reported and ignored. The
+# scrub reports damage in records that the start has skipped.
 # Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
@@ -16,7 +16,7 @@ figure() {
 	sed -n "s/^$1 //p" out
 }
 
-# All that the store has, as text, and its figures but those of the start.
+# Prints the store's export and statistics, except those of the start.
 portrait() {
 	"$aryavarth" export 2>err || fail "cannot export"
 	"$aryavarth" stats 2>>err | grep -v '^recover\|^disk\|^index_bytes'
@@ -32,16 +32,16 @@ replay() {
 	mv kept data/logs/SNAPSHOT
 }
 
-# same WHAT: what was left is used, and the store without it is the same.
+# same WHAT: the start uses the hint file, and a full replay gives the same store.
 same() {
-	check "$1: there is a snapshot" [ -e data/logs/SNAPSHOT ]
+	check "$1: there is a hint file" [ -e data/logs/SNAPSHOT ]
 	check "$1: hardly a line is read" [ "$(figure recovered_records)" -le 2 ]
 	portrait >used
 	replay
-	check "$1: it is the same store" cmp used replayed
+	check "$1: a full replay gives the same store" cmp used replayed
 }
 
-# So long that a snapshot pays.
+# Enough data that a hint file is written.
 padding=$(head -c 3000 /dev/zero | tr '\0' 'p')
 i=0
 while [ $i -lt 1500 ]; do
@@ -54,7 +54,7 @@ expect 0 import lines
 head -c 5000000 /dev/zero | tr '\0' 'z' >large
 "$aryavarth" set 'a large one' - <large || fail "cannot set a large value"
 same import
-"$aryavarth" get 'a large one' | cmp - large || fail "the large value is another"
+"$aryavarth" get 'a large one' | cmp - large || fail "the large value has changed"
 
 expect 0 import lines
 expect 0 compact
@@ -71,25 +71,26 @@ expect 0 get after5
 assert_stdout 'after 5'
 portrait >used
 replay
-check "a kill: it is the same store" cmp used replayed
+check "after a kill, a full replay gives the same store" cmp used replayed
 
-# damage FILE AT: one bit of it is another.
+# damage FILE AT: flips one bit.
 damage() {
 	byte=$(od -An -tu1 -j "$2" -N 1 "$1")
 	# shellcheck disable=SC2059
 	printf "\\$(printf %o $((byte ^ 1)))" | dd of="$1" bs=1 seek="$2" conv=notrunc 2>/dev/null
 }
 
-# Damage to it is told, and it is not used.
+# A damaged hint file is reported and ignored.
 size=$(wc -c <data/logs/SNAPSHOT)
 for at in 5 100 300 $((size / 2)) $((size - 1)); do
 	cp data/logs/SNAPSHOT aside
 	damage data/logs/SNAPSHOT "$at"
-	check "one with byte $at damaged is not used" [ "$(figure recovered_records)" -gt 100 ]
+	check "a hint file with byte $at damaged is ignored" \
+		[ "$(figure recovered_records)" -gt 100 ]
 	cp aside data/logs/SNAPSHOT
 	damage data/logs/SNAPSHOT "$at"
 	serve
-	check "and that is told" grep -q 'event=snapshot_ignored reason=' serve
+	check "the server logs snapshot_ignored" grep -q 'event=snapshot_ignored reason=' serve
 	stop_server TERM
 	mv aside data/logs/SNAPSHOT
 done
@@ -105,7 +106,7 @@ check "the damage is logged" wait_for has serve "event=damage_found error=\"$fir
 ask 503 "$server_url/readyz"
 code=$(curl -s -o answer -w '%{http_code}' -X PUT -d x "$server_url/keys/k")
 check "a write is answered 503" [ "$code" = 503 ]
-check "and why" grep -q "$first: damaged at offset" answer
+check "the 503 names the damaged segment" grep -q "$first: damaged at offset" answer
 check "a read is answered" [ "$(curl -s "$server_url/keys/after5")" = 'after 5' ]
 stop_server TERM 3
 expect 3 get after5

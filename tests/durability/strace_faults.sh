@@ -1,10 +1,9 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: whatever system call on the store's files fails in the real program, whenever, once or
-# for ever, the program ends or goes on, and answers with the exit statuses and HTTP statuses that
-# the tables below foresee; what it acknowledged is there afterwards, with what was there before,
-# and what it refused is not. A call that a signal interrupts is made again, and nobody sees it; but
-# for a sync, which is never tried twice.
+# Promise: if any system call on the store's files fails, once or for good, the program gives the
+# exit statuses and HTTP statuses of the tables below. Earlier data and acknowledged writes survive,
+# and refused writes are not stored. An interrupted call (EINTR) is silently retried, except a sync,
+# which is never retried.
 #
 # strace makes the calls fail: with EIO, ENOSPC and EINTR; and reads and writes transfer nothing
 # (ZERO). A limit on the size of files cuts writes at any of their bytes. Each call is a case; a run

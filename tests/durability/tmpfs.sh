@@ -39,7 +39,8 @@ put() {
 	code=$(command curl -s -m 30 -o body -w '%{http_code}' -T piece "$server_url/keys/$1")
 	case $code in
 	201 | 204) mv piece "$have/$1" ;;
-	507) grep -q '/problems/no-space' body || fail "507 is no problem: $(cat body)" ;;
+	507) grep -q '/problems/no-space' body ||
+		fail "the 507 is not the problem no-space: $(cat body)" ;;
 	esac
 }
 
@@ -73,7 +74,7 @@ expect_all() {
 		echo "output = got/${path##*/}"
 	done >wanted
 	check "$1: all keys are answered" command curl -sf -m 60 -K wanted
-	check "$1: they have what was stored" diff -rq "$have" got
+	check "$1: all keys have their values" diff -rq "$have" got
 	check "$1: there are as many keys as were acknowledged" \
 		[ "$(curl -s "$server_url/stats" | jq .keys)" = "$(find "$have" -type f | wc -l)" ]
 }
@@ -92,45 +93,45 @@ while [ $count -lt 200 ] && stores "key$((count + 1))"; do
 	count=$((count + 1))
 done
 check "the disk holds some 56 MB of values (as base64), not $count" [ $count -gt 75 ]
-check "then a PUT is answered 507" [ "$code" = 507 ]
-check "and the next one, too" is_refused again
-check "it is not ready" ask 503 "$server_url/readyz"
-check "because of the disk" grep -q '^\[-\]disk failed' body
+check "a PUT on the full disk gets 507" [ "$code" = 507 ]
+check "a second PUT is refused" is_refused again
+check "the full server is not ready" ask 503 "$server_url/readyz"
+check "/readyz names the disk" grep -q '^\[-\]disk failed' body
 expect_all "on the full disk"
 
 # Half of the values.
 key=0
 while [ $key -lt $count ]; do
 	key=$((key + 2))
-	[ $key -gt $count ] || check "DELETE key$key" removes key$key
+	[ $key -gt $count ] || check "DELETE key$key succeeds" removes key$key
 done
 before=$(df --output=avail -B1 "$disk" | tail -n 1)
 check "compaction works on the full disk" ask 200 -X POST "$server_url/compact"
 after=$(df --output=avail -B1 "$disk" | tail -n 1)
 echo "$before bytes were free on the full disk, and $after after the compaction"
-check "it makes room for what was deleted" [ $((after - before)) -gt 20000000 ]
+check "the compaction frees the deleted values' space" [ $((after - before)) -gt 20000000 ]
 expect_all "after the compaction"
 no_leftovers "after the compaction"
 check "writes go on by themselves" wait_for stores more
-check "it is ready" ask 200 "$server_url/readyz"
+check "the server is ready after the compaction" ask 200 "$server_url/readyz"
 
 # Something else takes the last byte, the reserve too.
 for n in 1 2 3 4 5 6 7 8; do
-	check "PUT extra$n" stores "extra$n"
-	check "DELETE extra$n" removes "extra$n"
-	check "PUT extra$n again" stores "extra$n"
+	check "PUT extra$n succeeds" stores "extra$n"
+	check "DELETE extra$n succeeds" removes "extra$n"
+	check "a second PUT extra$n succeeds" stores "extra$n"
 done
 for n in {1..90}; do
-	check "PUT tiny$n" stores "tiny$n"
+	check "PUT tiny$n succeeds" stores "tiny$n"
 done
 fill_disk "$disk/foreign"
 check "nothing is free" [ "$(df --output=avail "$disk" | tail -n 1)" -eq 0 ]
-check "PUT without a byte free" is_refused refused
+check "a PUT without a byte free is refused" is_refused refused
 # The folder `history` makes room then. This is taken, too.
 has_no_history() {
 	[ -z "$(ls "$disk/data/history")" ]
 }
-check "earlier values go" wait_for has_no_history
+check "the history is dropped" wait_for has_no_history
 fill_disk "$disk/foreign"
 check "nothing is free again" [ "$(df --output=avail "$disk" | tail -n 1)" -eq 0 ]
 refused=0
@@ -146,7 +147,7 @@ echo "$refused of 90 deletes were refused without a byte free"
 # What the log's last page still holds is room, too, but not for all.
 [ "$(getconf PAGESIZE)" -gt 4096 ] || check "some deletes were refused" [ $refused -gt 0 ]
 expect_all "without a byte free"
-check "a compaction without a byte free" ask 507 -X POST "$server_url/compact"
+check "a compaction without a byte free gets 507" ask 507 -X POST "$server_url/compact"
 no_leftovers "without a byte free"
 expect_all "after that compaction"
 
@@ -154,11 +155,11 @@ expect_all "after that compaction"
 stop_server KILL
 begin
 expect_all "after kill -9 without a byte free"
-check "PUT after the restart" is_refused refused
+check "a PUT after the restart is refused" is_refused refused
 
 rm "$disk/foreign"
 check "writes go on by themselves when the space is back" wait_for stores later
-check "it is ready again" ask 200 "$server_url/readyz"
+check "the server is ready again" ask 200 "$server_url/readyz"
 check "compaction works again" ask 200 -X POST "$server_url/compact"
 expect_all "with space"
 stop_server TERM

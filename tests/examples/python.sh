@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: the programs of examples/python keep what programs_test.py says.
+# Promise: the programs of examples/python pass the cases of programs_test.py.
 # With the argument `node`, it tries those of examples/node.
 # Tier: plain
 set -euo pipefail

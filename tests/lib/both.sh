@@ -44,6 +44,8 @@ both() {
 	run_at "--dir=$work/local" "$@"
 	comparable "$work/out" | cmp -s - "$work/remote.out" ||
 		fail "$2 ${3-}: the server's output differs: $(head -c 300 "$work/remote.out")"
-	[ "$1" -gt 1 ] || check "$2 ${3-}: the messages differ" diff "$work/remote.err" "$work/err"
+	[ "$1" -gt 1 ] ||
+		check "$2 ${3-}: server and directory give the same messages" diff \
+		"$work/remote.err" "$work/err"
 	input=/dev/null
 }

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 # shellcheck shell=bash
-# What tests of three machines that share a store have in common. Source it after shell.sh.
+# What the tests of a three-node cluster have in common. Source it after shell.sh.
 # shellcheck disable=SC2034,SC2154 # what is set here is used there, and the other way round
 
 has_cluster_support || { echo "skipped: built without clusters"; exit 77; }
@@ -162,7 +162,7 @@ lead_url=
 follow_url=
 other_url=
 find_roles() {
-	check "a machine leads" wait_for find_leader
+	check "a leader is elected" wait_for find_leader
 	follower=$((leader % 3 + 1))
 	other=$((follower % 3 + 1))
 	lead_url=$(url_of "$leader")

@@ -41,7 +41,7 @@ contents() {
 # record_keys NAME: notes what the three shards have.
 record_keys() {
 	contents "$url_a" "$url_b" "$url_c" >"$1.keys"
-	check "there are keys to remember" [ -s "$1.keys" ]
+	check "the shards have keys" [ -s "$1.keys" ]
 }
 
 # has_keys NAME: the three shards have each key of NAME once, and a lists all through its routes.
@@ -52,7 +52,7 @@ has_keys() {
 	expect 0 places --server "$url_a"
 	expect 0 list --server "$url_a"
 	listed=$(count -v '^aryavarth:places$' out)
-	check "a lists all keys" [ "$listed" -eq "$(count '^{"cmd":"Set"' "$1.keys")" ]
+	check "shard a lists all keys" [ "$listed" -eq "$(count '^{"cmd":"Set"' "$1.keys")" ]
 }
 
 # restore_all STATUS FOLDER ARGUMENT...: restores the shards $id_a, $id_b and $id_c into a, b and c.

@@ -90,8 +90,8 @@ short_trace=${abs_top_builddir-}/tests/lib/preload/short_trace.so
 case $short_trace in *[\ :]*) short_trace= ;; esac
 [ -e "$short_trace" ] || short_trace=
 
-# As curl; what is asked and answered is kept for tests/contract, see tests/lib/http/exchange.h.
-# Of what is sent and received only the beginning is. Signed requests are not for our server.
+# As curl, but records the beginning of each request and response for tests/contract (see
+# tests/lib/http/exchange.h). Signed requests are not for our server.
 curl() {
 	case "${EXCHANGES-} $*" in
 	" "* | *--aws-sigv4*)
@@ -125,7 +125,7 @@ obeys_permissions() {
 	return 1
 }
 
-# Whether the program was built so that machines can share a store.
+# Whether the program was built with clusters.
 has_cluster_support() {
 	! "$aryavarth" serve --peers none 2>&1 | grep -q 'built without clusters'
 }

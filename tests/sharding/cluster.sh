@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: a cluster gives a prefix away through any of its machines, and each of them passes
-# requests on. It takes its first place only if all machines know places. A cluster takes a
-# prefix from a single node or another cluster, and gives its keys higher revisions. No node
-# archives the values that have moved. A change of members says how to correct the routes.
+# Promise: a prefix moves out of a cluster through any node, and every node proxies requests. The
+# cluster stores its first placement only if all nodes support sharding. It takes a prefix from a
+# single server or another cluster, and gives the keys higher revisions. No node archives the values
+# that have moved. A membership change prints how to correct the routes.
 # Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
@@ -46,7 +46,7 @@ gets 201 -X PUT -d two "$single/keys/q/1"
 # ---- What is refused leaves everything as it was ----
 refuses 'empty' q/ --server "$single" --to "$follow_url"
 gets 200 "$single/places"
-check "the store has no places" has body '^{}$'
+check "the placement map is empty" has body '^{}$'
 gets 204 -X DELETE "$single/keys/q/1"
 # After their start, two machines have not heard of the third one. They restart in turn, as
 # followers, so that no election is needed.
@@ -67,13 +67,13 @@ for url in "$url_1" "$url_2" "$url_3"; do
 	gets 404 "$url/keys/aryavarth:places"
 done
 
-# ---- Through a machine that follows ----
+# ---- Through a follower ----
 find_roles
 expect 0 move p/ --server "$follow_url" --to "$single"
 for url in "$url_1" "$url_2" "$url_3" "$single"; do
 	gets 204 -X PUT -d "$url" "$url/keys/p/1"
 	gets 200 "$single/keys/p/1"
-	check "$url has passed the write on" has body "^$url\$"
+	check "$url has proxied the write" has body "^$url\$"
 	check "places sees one cluster at $url" wait_for "$aryavarth" places --server "$url"
 done
 gets 201 -X PUT -d three "$single/keys/other"
@@ -103,7 +103,7 @@ moves_up() {
 	done
 }
 
-# ---- The way back ----
+# ---- A move back into the cluster ----
 moves_up "$single" "$follow_url"
 moves_up "$other_url" "$single"
 
@@ -176,7 +176,7 @@ server.serve_forever()' "$host" >"$work/service" 2>/dev/null &
 check "the other service listens" wait_for grep -q listening "$work/service"
 gets 204 -X PUT -d "{\"\":{\"state\":\"away\",\"at\":\"$url_3\",\"store\":$id}}" "$single/places"
 expect 1 places --server "http://admin:secret@${url_1#http://}"
-check "it is asked without the token" [ "$(grep asked "$work/service" | sort -u)" = "asked None" ]
+check "the other service gets no token" [ "$(grep asked "$work/service" | sort -u)" = "asked None" ]
 
 # ---- A full cluster gives a prefix away, also its first one ----
 stop_server TERM

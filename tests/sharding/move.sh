@@ -37,11 +37,11 @@ start_store 2
 # ---- A prefix without keys moves at once ----
 put "$a" other 1
 expect 0 move photos/2027/ --server "$a" --to "$b"
-check "it says where the prefix lives" grep -q "^photos/2027/ is now owned by $b" out
+check "move prints the new owner" grep -q "^photos/2027/ is now owned by $b" out
 put "$b" photos/2027/1 new
 expect 0 places --server "$a"
 check "places names the owner" grep -q "^ *1  $b  *photos/2027/$" out
-check "and that of all others" grep -q "^ *[0-9]*  $a  *(others)$" out
+check "places names the owner of all other keys" grep -q "^ *[0-9]*  $a  *(others)$" out
 expect 0 move photos/2027/ --server "$a" --to "$b"
 serves photos/2027/1 new "$b"
 
@@ -62,12 +62,12 @@ head -c 3000000 /dev/urandom >large
 curl -qsSf -X PUT -T large -H 'Aryavarth-Meta-From: me' "$a/keys/docs/large?ttl=1d"
 "$aryavarth" export --prefix docs/ --server "$a" | sed 's/"upload":[0-9]*,//' >before
 expect 0 move docs/ --server "$a" --to "$b"
-check "it says how much was copied" grep -q '^copied 3001 values' out
+check "move prints the number of copied values" grep -q '^copied 3001 values' out
 "$aryavarth" export --prefix docs/ --server "$b" | sed 's/"upload":[0-9]*,//' >after
 check "everything has moved" cmp before after
 check "the old copy is gone" sh -c "curl -qsS '$a/stats' | grep -q '\"keys\":3[,}]'"
 
-# ---- A command on the directory says where a key lives ----
+# ---- A command on the directory names a key's owner ----
 stop TERM 1
 expect 3 get docs/1 --dir store1
 assert_stderr "is owned by $b"
@@ -121,7 +121,7 @@ for steps in 1 2 3 4 5 6; do
 	expect 0 move x/ --server "$from" --to "$to"
 	[ $steps -ge 5 ] || serves x/1 "after $steps" "$to"
 	[ $steps -lt 5 ] || serves x/1 "before $steps" "$to"
-	check "all others are there, too" \
+	check "the target has all 20 keys" \
 		[ "$(curl -qsS -H 'Accept: text/plain' "$to/keys?prefix=x/&count")" = 20 ]
 	expect 0 places --server "$from"
 	# And back.
@@ -140,7 +140,7 @@ expect 1 places --server "$from"
 assert_stderr 'still has its old copy'
 expect 0 move x/ --take-back --server "$from"
 late="{\"x/\":{\"state\":\"here\",\"move\":$move,\"copied\":$mark}}"
-check "the new server does not take it over any more" \
+check "the target refuses a late takeover" \
 	ask 409 -X PUT -d "$late" "$to/places"
 expect 0 places --server "$from"
 
@@ -167,7 +167,7 @@ curl -qsSf -o backup "$from/changes"
 curl -qsSf -o /dev/null -X POST -T backup "$to/changes"
 check "a restored store does not take all keys for its own" \
 	ask 503 "$to/keys/x/1"
-check "it says why" grep -q '/problems/place-unknown' body
+check "the problem is place-unknown" grep -q '/problems/place-unknown' body
 expect 1 places --server "$to"
 assert_stderr 'does not know which keys it owns'
 away="{\"state\":\"away\",\"at\":\"$from\"}"

@@ -86,7 +86,7 @@ is_shard() {
 	ask 503 -X PUT -d second "$url_c/keys/cars/1"
 	is_ready 503 0
 	check "readiness says what to do" grep -q 'places failed: .*PUT /places' body
-	check "so does the log" grep -q event=places_needed logc
+	check "the log has places_needed" grep -q event=places_needed logc
 	expect 1 health --server "$url_c"
 	assert_stderr 'PUT /places'
 	ask 200 "$url_c/livez"
@@ -96,7 +96,7 @@ is_shard() {
 		is_body $key
 	done
 	is_ready 200 1
-	check "the log says that this is over" grep -q event=places_known logc
+	check "the log has places_known" grep -q event=places_known logc
 	stop TERM c
 }
 
@@ -109,7 +109,7 @@ exports() {
 	mv out "$exports_file"
 }
 
-# The places of the lost store may name revisions that the restored one has not reached.
+# The lost store's placement map may name revisions that the restored one has not reached.
 exports of_target --server "$url_b"
 ask 200 "$url_b/places"
 mv body places
@@ -148,7 +148,7 @@ assert_stderr 'PUT /places.*"state":"here"'
 start c
 ask 204 -X PUT -d '{"":{"state":"here"}}' "$url_c/places"
 serves_all
-# A key that comes before the places is no key of the store's own.
+# A key that precedes the placement map does not count as the store's own.
 echo '{"cmd":"Set","key":"a","value":"1"}' >early
 start c
 expect 0 import --server "$url_c" early of_server of_target
@@ -171,7 +171,7 @@ stop TERM a
 exports of_directory --dir storea
 check "the directory has the same export" cmp of_server of_directory
 exports of_directory --dir storea --at "$now"
-check "also of the past" cmp of_past of_directory
+check "the directory has the same point-in-time export" cmp of_past of_directory
 exports changes --dir storea --changes
 check "the Mark of a directory says that keys are missing" grep -q '"elsewhere":true' changes
 expect 0 export --dir storea --prefix a

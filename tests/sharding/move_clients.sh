@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: no client takes a move for a removal. A stream ends and begins anew at the new store, a
-# request that waits is passed on, and an undo leaves moved keys alone.
+# Promise: no client takes a move for a delete. A watch ends and resyncs at the new owner, a long
+# poll is proxied, and an undo leaves moved keys alone.
 # Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
@@ -25,7 +25,7 @@ has_watchers() {
 	curl -qsS "$url_a/metrics" | grep -q "^aryavarth_watchers $1\$"
 }
 
-# This is left if a store is killed while it gets its first place. The move works nevertheless.
+# A kill during a store's first placement leaves this behind. The move still works.
 ask 201 -X PUT -d '{}' "$url_b/keys/aryavarth:places"
 ask 201 -X PUT -d old "$url_a/keys/p/1"
 ask 201 -X PUT -d stays "$url_a/keys/other"
@@ -42,15 +42,15 @@ events=$!
 curl -qsS -m 70 -o poll -H 'Prefer: wait=60' "$url_a/changes?prefix=p/&after=$before" &
 poll=$!
 curl -qsS -N -m 60 -o wider "$url_a/changes?prefix=p&follow" &
-check "they have come" wait_for has_watchers 4
+check "all four watchers are connected" wait_for has_watchers 4
 check "the stream of more keys is up to date" wait_for grep -q '"Mark"' wider
 lacks wider elsewhere
 check "the stream is up to date" wait_for grep -q '"Mark"' stream
 move p/ "$url_a" "$url_b"
 check "the stream ends" wait $stream
-check "so do the events" wait $events
-check "and the request for the next changes" wait $poll
-check "that one says where to go on" [ "$(last_mark poll)" -ge "$before" ]
+check "the event stream ends" wait $events
+check "the long poll of the feed ends" wait $poll
+check "the long poll ends with a Mark to resume from" [ "$(last_mark poll)" -ge "$before" ]
 for file in stream events poll; do
 	lacks $file '"Rm"'
 done
@@ -59,12 +59,12 @@ ask 409 "$url_b/keys?count&prefix=p"
 check "a count names the other store" grep -q "every other key is owned by $url_a" body
 ask 201 -X PUT -d come "$url_b/keys/p/new"
 check "the request for a key goes on waiting at the new store" wait $waiter
-check "and gets the value" [ "$(cat waited)" = come ]
+check "the waiting request gets the value" [ "$(cat waited)" = come ]
 ask 200 "$url_a/changes?prefix=p/&after=$(last_mark stream)"
-check "the stream begins anew" grep -q '"cmd":"Reset"' body
-check "with all keys" grep -q '"key":"p/1"' body
+check "the resumed feed has a Reset" grep -q '"cmd":"Reset"' body
+check "the resumed feed has the moved keys" grep -q '"key":"p/1"' body
 
-# ---- The past begins with the move ----
+# ---- The history begins with the move ----
 ask 200 "$url_b/changes?after=now"
 after=$(last_mark body)
 ask 204 -X PUT -d new "$url_b/keys/p/1"

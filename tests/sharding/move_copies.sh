@@ -56,10 +56,10 @@ before=$seq
 
 # ---- During the copy ----
 curl -qsS -N -m 60 -o live "$url_b/changes?after=now&follow" &
-check "the follower has come" wait_for grep -q '"Mark"' live
+check "the watch has begun" wait_for grep -q '"Mark"' live
 copy late/
 ask 204 -X PUT -d 2 "$url_b/keys/own/1"
-check "the follower gets the keys of b" wait_for grep -q own/1 live
+check "the watch gets the keys of b" wait_for grep -q own/1 live
 has_sets 0 late/ live
 for query in '' "?after=$before"; do
 	ask 200 "$url_b/changes$query"
@@ -76,8 +76,8 @@ has_sets 3 late/ body
 
 # ---- After the hand-over ----
 send_step "$url_b" late/ here "$numbers"
-check "the follower gets the keys" wait_for grep -q late/large live
-check "after a Reset" grep -q '"Reset"' live
+check "the watch gets the moved keys" wait_for grep -q late/large live
+check "the watch gets a Reset" grep -q '"Reset"' live
 send_step "$url_a" late/ away "\"at\":\"$url_b\",\"move\":$number"
 ask 200 "$url_a/changes"
 has_sets 0 late/ body

@@ -75,7 +75,7 @@ cat resumed
 EOF
 { cat paused && { flatten_map "$url_b" "$url_a"; : >flattened; }; : >resumed; } &
 moves "$event"
-check "the number was raised" test -e flattened
+check "a repair has raised the move's number" test -e flattened
 
 # ---- A slow target ----
 # slow_down CONDITION: a client writes during each round until a handover is refused. The next round

@@ -11,7 +11,7 @@
 
 cd "$work" || exit 1
 
-# state URL: prints the places of a store, and all its changes except for the Mark.
+# state URL: prints a store's placement map, and all its changes except for the Mark.
 state() {
 	curl -qsS "$1/places"
 	curl -qsS "$1/changes" | grep -v '"cmd":"Mark"'
@@ -59,13 +59,13 @@ refused "$url_b" 'timed out\|imeout' --timeout-ms 300
 kill -CONT "$pid_b"
 state "$url_a" | cmp - state_a || fail "a has changed"
 
-# ---- The target owns a place inside the prefix ----
+# ---- The target owns a longer prefix ----
 start c
 move p/inner/ "$url_b" "$url_c"
 state "$url_c" >state_c
 refused "$url_c" 'has a longer prefix inside'
-state "$url_c" | cmp - state_c || fail "the target with a place inside has changed"
-state "$url_a" | cmp - state_a || fail "a has changed for a target with a place inside"
+state "$url_c" | cmp - state_c || fail "the target with a longer prefix has changed"
+state "$url_a" | cmp - state_a || fail "a has changed for a target with a longer prefix"
 
 # ---- The disk of the target is full ----
 stop KILL b

@@ -94,7 +94,7 @@ begin p/
 roll_back a "$url_a"
 put p/new
 ends 3
-check "the move says why" grep -q 'changes that this store has lost' moved
+check "move reports the source's lost changes" grep -q 'changes that this store has lost' moved
 move p/ "$(cat a.urls)" "$url_b"
 has_moved p/ p/new
 

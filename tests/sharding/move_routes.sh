@@ -95,7 +95,7 @@ take_steps 7 p/ "$url_b" "$url_c"
 expect 0 move p/ --server "$url_a" --to "$url_b"
 check "the prefix comes from its owner" grep -q '^copied 1 values' out
 check "the source is idle" grep -q "^$url_c can be switched off" out
-check "a shard with keys is not" test "$(count 'switched off' out)" = 1
+check "only the empty shard can be switched off" test "$(count 'switched off' out)" = 1
 assert_key_count 0 "$url_c"
 serves p/1 v "$url_c"
 # An old copy on the way goes too.
@@ -198,7 +198,7 @@ refuses_stale "$url_e" "$url_c"
 move p/ "$url_c" "$url_b"
 send_step "$url_a" p/ away "\"at\":\"$url_c\""
 refuses_stale "$url_e" "$url_b"
-# Another name of the source is no other store.
+# An alias of the source is not taken for another store.
 move p/ "$url_b" "$url_c"
 move p/ "http://localhost:${url_c##*:}" "$url_b"
 expect 0 move p/ --server "$url_e" --to "$url_a" --force

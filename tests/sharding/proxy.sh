@@ -1,8 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: any store takes every request for a key, wherever that lives, and the client gets the
-# reply that the other store would give it. If that store is stopped, slow or gone, the client
-# learns whether its write may have been stored.
+# Promise: every shard proxies a request to the key's owner, and returns the owner's response. If
+# the owner is frozen, slow or down, the client learns whether its write may have been stored.
 # Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
@@ -87,7 +86,7 @@ opened=$(curl -qsS -o body -o body -w '%{num_connects}' "$here/chunked" "$here/c
 ask 404 -H "Origin: $page" -H 'X-Request-Id: mine-1' "$here/none"
 has head "^access-control-allow-origin: $page"
 has head '^x-request-id: mine-1'
-grep -q '"urn:request:mine-1"' body || fail "the id was not passed on: $(cat body)"
+grep -q '"urn:request:mine-1"' body || fail "the request ID was not forwarded: $(cat body)"
 
 # Each of the two stores has reasons for a Vary, and each is named once.
 ask 200 -H 'X-Forwarded-Prefix: /front' "$url_a/keys?prefix=photos/&limit=1"
@@ -107,18 +106,18 @@ is_body secret
 head -c $((9 * mib + 5)) /dev/urandom >long
 ask 201 -T long "$here/long"
 ask 200 "$here/long"
-cmp -s long body || fail "a long value comes back as another one"
+cmp -s long body || fail "a long value comes back changed"
 has head "^content-length: $((9 * mib + 5))"
 ask 206 -r 5000000-9000000 "$here/long"
 tail -c +5000001 long | head -c 4000001 | cmp -s - body || fail "a long range has other bytes"
 ask 204 -T - "$here/long" <long
 ask 200 "$there/long"
-cmp -s long body || fail "a long value without a length comes as another one"
+cmp -s long body || fail "a long chunked value arrives changed"
 head -c $((21 * mib)) /dev/zero >longer
 ask 413 -T longer "$here/longer"
 is_problem value-too-large
 
-# Half an upload is none, also if its end was not announced.
+# A truncated upload stores nothing, with or without Content-Length.
 mkfifo in
 command curl -qsS -T - "$here/half" <in >said 2>&1 &
 sender=$!

@@ -107,7 +107,7 @@ check "the feed is the owner's" grep -q '"key":"p/n"' body
 route "$url_c" "$url_b"
 command curl -sN -H 'Accept: text/event-stream' "$url_a/changes?prefix=p/n&after=0" >events &
 watcher=$!
-check "a watch goes on" wait_for grep -q '"key":"p/n"' events
+check "a watch fails over" wait_for grep -q '"key":"p/n"' events
 kill "$watcher"
 through_all 200 '/places?peer=p/'
 [ "$(header Aryavarth-Store)" = "$id" ] || fail "the peer is not $id: $(cat head)"
@@ -144,7 +144,7 @@ for detail in "$dead: .*; $url_c: another store" "$url_c: another store answers;
 done
 [ "$(count event=address_failed loga)" = 2 ] || fail "not one event an address: $(cat loga)"
 
-# ---- A write goes on only if it had no effect ----
+# ---- A write fails over only if it had no effect ----
 route "$mock/no-leader" "$mock/broken" "$mock/works"
 ask 200 "$url_a/places"
 ask 500 -X PUT -d value -H "Aryavarth-Store: $(header Aryavarth-Store)" "$url_a/keys/p/once"
@@ -165,17 +165,17 @@ arrivals /keys/p/long 1
 
 # ---- After a timeout, requests begin elsewhere ----
 wait "$reader" "$writer" "$deleter" "$stuck_writer" "$busy_writer" "$busy_reader" "$hasty_reader"
-check "a read goes on" grep -qx mock frozen_read
-check "a write goes on after a ping" grep -qx mock frozen_write
+check "a read fails over" grep -qx mock frozen_read
+check "a write fails over after a ping" grep -qx mock frozen_write
 arrivals '^GET /frozen/w/livez' 1
 arrivals '^PUT /works/w/keys/w/1 1 ' 1
-check "a write that has arrived does not" grep -q outcome-unknown stuck_write
+check "a delivered write gets outcome-unknown" grep -q outcome-unknown stuck_write
 arrivals /keys/s/1 1
 check "a write waits for a node that answers pings" grep -qx mock busy_write
 arrivals /keys/b/1 1
-check "so does a read that has no other address" grep -qx mock busy_read
+check "a read without another address waits" grep -qx mock busy_read
 arrivals '^GET /busy/l/livez' 0
-check "the delete of a prefix goes on" grep -qx mock frozen_delete
+check "a delete by prefix fails over" grep -qx mock frozen_delete
 arrivals '^GET /frozen/d/livez' 1
 arrivals '^DELETE ' 1
 ask 200 "$url_b/keys/r/2"

@@ -17,7 +17,8 @@ has_greetings() {
 # misses MEMBERS: node 2 is frozen while the leader takes a step with these MEMBERS for p/.
 misses() {
 	signal STOP 2
-	check "the step $1" ask_retrying 204 -X PUT -d "{\"p/\":{$1}}" "$url_1/places"
+	check "the leader accepts the step $1" \
+		ask_retrying 204 -X PUT -d "{\"p/\":{$1}}" "$url_1/places"
 }
 
 # answers STATUS PATH ARGUMENT...: node 2 thaws with this request in its socket, and replies STATUS.

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: a large value goes through a store that passes it on, up and down, in the memory of a few
-# pieces, and also if the client reads slowly. ARYAVARTH_PASSED_MIB is its size (48).
+# Promise: a shard proxies a large value in both directions in the memory of a few chunks, even if
+# the client reads slowly. ARYAVARTH_PASSED_MIB is its size (48).
 # Tier: tsan
 mib=${ARYAVARTH_PASSED_MIB:-48}
 # shellcheck source=tests/lib/shell.sh
@@ -34,7 +34,7 @@ command curl -qsSf "$key" | {
 
 peak=$(sed -n 's/^VmHWM:[^0-9]*\([0-9]*\) kB/\1/p' "/proc/$pid_a/status")
 echo "$peak KiB of memory for $mib MiB"
-# A program with instruments in it takes memory of its own.
+# A sanitizer needs memory of its own.
 grep -q -e __asan_init -e __tsan_init "$aryavarth" || [ "$peak" -lt 40960 ] ||
-	fail "$peak KiB of memory"
+	fail "the proxy has used $peak KiB of memory"
 finish

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: a list that begins at any store has all keys of all stores, once and in order, forwards
-# and in reverse. What would have to happen in several stores at once is refused, and says where the
-# keys live. A token is good for its prefixes in every store.
+# Promise: a list at any shard has the keys of all shards, once and in order, forwards and in
+# reverse. An operation that would have to span shards at once is refused, and names the owners. A
+# token is valid for its prefixes at every shard.
 # Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
@@ -27,7 +27,7 @@ move m/ "$(with_token "$url_a")" "$(with_token "$url_b")"
 move m/5/ "$(with_token "$url_b")" "$(with_token "$url_c")"
 move t "$(with_token "$url_a")" "$(with_token "$url_c")"
 
-# Keys before, between, inside and after the places.
+# Keys before, between, inside and after the moved prefixes.
 for folder in a m m/1 m/5 m/9 n t z; do
 	seq -f "$folder/%03.0f" 1 7
 done | sort >keys
@@ -53,7 +53,7 @@ pages() {
 	done
 }
 
-# gives FILE WHAT: the list has the keys in FILE, and perhaps the value that names the places.
+# gives FILE WHAT: the list has the keys in FILE, and perhaps the placement map's key.
 gives() {
 	sed -i '/^aryavarth/d' got
 	cmp -s got "$1" || fail "$2: $(diff got "$1" | head -n 5)"
@@ -83,10 +83,11 @@ for url in "$url_a" "$url_b" "$url_c"; do
 	gives wanted "folders in reverse"
 
 	# A text without a limit goes on by itself.
-	curl -qsSf -u x:all -H 'Accept: text/plain' "$url/keys" >got || fail "a text breaks off"
+	curl -qsSf -u x:all -H 'Accept: text/plain' "$url/keys" >got ||
+		fail "a text list breaks off"
 	gives keys "a text from $url"
 	curl -qsSf --compressed -u x:all -H 'Accept: text/plain' "$url/keys?reverse" >got ||
-		fail "a text in reverse breaks off"
+		fail "a reverse text list breaks off"
 	gives reversed "a text in reverse from $url"
 	curl -qsSf -u x:all -H 'Accept: text/plain' "$url/keys?delimiter=/" >got
 	gives folders "a text of folders"
@@ -128,7 +129,7 @@ ask 200 -u x:all "$url_b/keys/m/new"
 # The empty prefix has a name, too.
 ask 409 -u x:all "$url_b/keys?count"
 check "a count names the first store" grep -q "\"every other key is owned by $url_a" body
-check "and the parameter that helps" grep -q 'add shards=all' body
+check "the problem suggests shards=all" grep -q 'add shards=all' body
 ask 409 -u x:all -X POST -d '[{"cmd":"Rm","key":"a/001"},{"cmd":"Rm","key":"m/001"}]' \
 	"$url_b/changes"
 check "a batch names the first store" grep -q "every other key is owned by $url_a" body

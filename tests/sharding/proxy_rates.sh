@@ -124,5 +124,5 @@ echo '{"keys":[]}' >new && mv new app.jwks
 # The proxy may close the connection while curl still sends.
 wait $! || :
 check 'the upload gets a 401' grep -q '"status":401' held
-check 'a client that leaves is no failure of a shard' sh -c '! grep _failed loga logb'
+check "a client's disconnect is not logged as a shard failure" sh -c '! grep _failed loga logb'
 finish

@@ -12,7 +12,7 @@
 
 cd "$work" || exit 1
 
-# line NAME RIGHT PREFIX: a line of a tokens file. The token is its name.
+# line NAME PERMISSION PREFIX: a line of a token file. The token is its name.
 line() {
 	echo "$1 $2 $(printf %s "$1" | sha256sum | cut -d ' ' -f 1) ${3-}"
 }
@@ -145,7 +145,7 @@ watch() {
 	check "the stream of $1 begins" wait_for grep -q Mark "$2"
 }
 
-# sets NAME COUNT: lines of 50 KB. The proxy passes them on in chunks of some hundred KB.
+# sets NAME COUNT: lines of 50 KB. The proxy forwards them in chunks of some hundred KB.
 sets() {
 	value=$(printf %050000d 0)
 	seq "$2" | sed "s|.*|{\"cmd\":\"Set\",\"key\":\"p/$1&\",\"value\":\"$value\"}|"

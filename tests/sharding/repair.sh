@@ -36,7 +36,7 @@ map_has "$b" "\"at\":\"$d\",\"store\":$(id_of "$d")"
 expect 0 places --server "$c"
 has out "^shard $(id_of "$d") is at $d$"
 has out "^$c can be switched off"
-check "no other shard can" [ "$(count 'switched off' out)" = 1 ]
+check "only the emptied shard can be switched off" [ "$(count 'switched off' out)" = 1 ]
 stop TERM c
 for key in other p/1 q/1; do
 	serves "$key" "$key" "$a" "$b" "$d"
@@ -56,7 +56,7 @@ expect 0 places --repair --server "$b"
 has out "^$c can be switched off"
 has_routes "$b" ">$a,p/>$d,q/>here"
 
-# hooked COMMAND: breaks two routes. COMMAND runs once, before $proxy passes on a new map.
+# hooked COMMAND: breaks two routes. COMMAND runs once, before $proxy forwards a new map.
 hooked() {
 	echo "[ \"\$2\" != /places ] || { rm d.hook; $1; }" >d.hook
 	misroute "$d" q/ "$a"
@@ -165,7 +165,8 @@ for option in --repair ''; do
 	expect 1 places $option --server "$b"
 	assert_stderr "two stores for shard $(id_of "$a")"
 done
-check "nothing is written" [ "$(map_revisions "$a" "$b" "$c" "$d")" = "$before" ]
+check "a repair writes nothing if two stores share an ID" \
+	[ "$(map_revisions "$a" "$b" "$c" "$d")" = "$before" ]
 stop TERM e
 misroute "$b" "" "$a"
 
@@ -179,7 +180,7 @@ start_at a "$a"
 before=$(map_revisions "$a" "$b" "$d")
 expect 1 places --repair --server "$b"
 assert_stderr "both own 'r/'"
-check "nothing is written" [ "$(map_revisions "$a" "$b" "$d")" = "$before" ]
+check "a repair writes nothing in a split brain" [ "$(map_revisions "$a" "$b" "$d")" = "$before" ]
 
 # ---- A frozen node is waited for once, and no shard gets the blame ----
 for name in a b d; do

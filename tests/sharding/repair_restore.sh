@@ -148,7 +148,7 @@ assert_stderr 'can have at most 9 addresses'
 expect 1 places --set "$id_b" "$d$(printf ",$b/%s" $(seq 2 9))" --server "$a"
 assert_stderr "$b/2: .*nothing was changed"
 expect 0 places --set "$id_b" "$d,$d" --server "$a"
-check "nothing is written" [ "$(map_revisions "$a" "$c" "$d")" = "$before" ]
+check "these calls of --set change no map" [ "$(map_revisions "$a" "$c" "$d")" = "$before" ]
 stop TERM b
 start b --listen 127.0.0.1:0
 alias=http://localhost:${url_b##*:}
@@ -158,7 +158,7 @@ for url in "$a" "$c"; do
 done
 # A new route gets all addresses, although the move has named only one.
 move s/ "$a" "$url_b"
-check "all routes have both" [ "$(curl -qsS "$c/places" | grep -o "$alias" | wc -l)" = 3 ]
+check "all routes have both addresses" [ "$(curl -qsS "$c/places" | grep -o "$alias" | wc -l)" = 3 ]
 move s/ "$a" "$a"
 stop TERM b
 start_at b "$b"

@@ -74,7 +74,7 @@ ask 201 -T large "$a/keys/p/a/large"
 ask 201 -X PUT -d '{}' -H 'Content-Type: application/json' -H 'Aryavarth-Meta-Color: red' \
 	"$a/keys/p/typed?ttl=1000"
 
-# ---- The other commands name this one; it refuses what is no conflict ----
+# ---- Other commands suggest --winner, which needs a split brain ----
 for words in places "places --repair"; do
 	# shellcheck disable=SC2086 # these are words
 	expect 1 $words --server "$b"
@@ -102,7 +102,8 @@ expect 1 places p/ --winner "$b" --save missing/saved --server "$a"
 expect 2 places p/ --winner "$b" --server "$a"
 ask 409 -X PUT -d "{\"p/\":{\"state\":\"here\",\"to\":\"$b\"},\"p/c/\":{\"state\":\"here\"}}" \
 	"$a/places"
-check "nothing is written" [ "$(map_revisions "$a" "$b" "$c")" = "$before" -a ! -e saved ]
+check "refused commands write no map and no file" \
+	[ "$(map_revisions "$a" "$b" "$c")" = "$before" -a ! -e saved ]
 
 # ---- The stale shard loses, and the command is killed after each step ----
 python3 -B "$top/tests/lib/hook_proxy.py" a "$a" 2>/dev/null &
@@ -175,7 +176,8 @@ assert_stderr 'may only have other addresses.*only if their disks are lost'
 expect 1 places --server "$d"
 check "no restore is suggested" sh -c '! grep restore err'
 line=$(sed -n 's/^ *aryavarth \(places --set\)/\1/p' err)
-check "the line is exact" [ "$line" = "places --set $(id_of "$d") $d --server $d" ]
+check "places prints the exact --set command" \
+	[ "$line" = "places --set $(id_of "$d") $d --server $d" ]
 # shellcheck disable=SC2086 # these are words
 expect 0 $line
 expect 0 places --server "$a"

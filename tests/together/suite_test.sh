@@ -16,6 +16,6 @@ need_python yaml jsonschema
 build=single
 ! has_cluster_support || build=clusters
 detect_jwts
-check "requests mean the same" env ONE_IN="$one_in" \
+check "every topology gives the same responses" env ONE_IN="$one_in" \
 	"$python" "$top/tests/together/suite.py" "$aryavarth" $build "$only"
 finish

@@ -35,5 +35,5 @@ grep -xF 'check_PROGRAMS += %D%/unit/store/core/new_test' tests/sources.mk
 grep '^tests_unit_store_core_new_test_LDADD = .*(upto_store)' tests/sources.mk
 grep -F docs/NEW.md build-aux/dist.mk
 ! grep notes build-aux/dist.mk || fail "a stray file is listed"
-[[ -z $("$top/build-aux/update-file-lists" .) ]] || fail "it writes again"
+[[ -z $("$top/build-aux/update-file-lists" .) ]] || fail "a second run rewrites the lists"
 finish

@@ -17,7 +17,8 @@ for command in "$program sleep 600" "$script $work/script"; do
 	status=0
 	bash -c "$command" 2>"$work/log" || status=$?
 	[[ $status = 124 ]] || fail "exit status $status: $command"
-	grep -q 'sending signal TERM' "$work/log" || fail "it says nothing: $command"
-	grep -q '^seconds: [0-9]' "$work/log" || fail "it has no seconds: $command"
+	grep -q 'sending signal TERM' "$work/log" ||
+		fail "the log does not name the timeout: $command"
+	grep -q '^seconds: [0-9]' "$work/log" || fail "the log lacks the seconds: $command"
 done
 finish

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: the harness of the Python tests keeps what nodes_test.py says.
+# Promise: the harness of the Python tests passes the cases of nodes_test.py.
 # Tier: plain
 set -euo pipefail
 

@@ -28,11 +28,12 @@ ends_with_3() {
 }
 
 check "the script runs" ends_with_3 env
-check "with its own addresses" [ "$(<addresses)" = '127.0.0.1/8 192.0.2.1/32' ]
-check "and a carrier" grep -q ' eth0@.*LOWER_UP' links
+check "the script sees only its own addresses" [ "$(<addresses)" = '127.0.0.1/8 192.0.2.1/32' ]
+check "the script's interface has a carrier" grep -q ' eth0@.*LOWER_UP' links
 for capability in sys_admin net_admin; do
-	check "it runs without $capability" \
+	check "the script runs without $capability" \
 		ends_with_3 setpriv --inh-caps "-$capability" --bounding-set "-$capability"
-	check "in the host's network" [ "$(<network)" = "$(readlink /proc/self/ns/net)" ]
+	check "the script falls back to the host's network" \
+		[ "$(<network)" = "$(readlink /proc/self/ns/net)" ]
 done
 finish

@@ -69,9 +69,9 @@ E: Could not get lock /var/lib/dpkg/lock-frontend. It is held by process 8 (unat
 dpkg: error: dpkg frontend lock was locked by another process with pid 8
 END
 install 0 jq
-check "it says for whom it waits" grep -q 'waiting for .*process 7 (apt-get)' out
-check "a lock is no error" [ ! -s err ]
-check "it tries until the locks are free" [ "$(count update calls)" -eq 4 ]
+check "the script names the lock's holder" grep -q 'waiting for .*process 7 (apt-get)' out
+check "a held lock causes no error message" [ ! -s err ]
+check "the script retries until the locks are free" [ "$(count update calls)" -eq 4 ]
 
 install 100 unknown
 assert_stderr 'Unable to locate package unknown'
@@ -80,7 +80,7 @@ check "another error is not tried again" [ "$(count unknown calls)" -eq 1 ]
 touch updates/0000
 echo 'unpacked make' >states
 install 0 jq
-check "it says that it repairs" grep -q 'finishing an installation' out
+check "the script announces the repair" grep -q 'finishing an installation' out
 check "dpkg configures what was unpacked" grep -qx 'dpkg --configure -a' calls
 
 echo 'half-installed gcc' >states

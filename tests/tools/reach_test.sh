@@ -18,7 +18,7 @@ mkdir -p src/base tests reached
 names() {
 	local named
 	named=$("$top/script/reach" $file | tr '\n' ' ')
-	[[ $named = "$* " ]] || fail "it names $named, not $*"
+	[[ $named = "$* " ]] || fail "script/reach names $named, not $*"
 }
 
 # note TEST MS LINE...: what the test ran of the file. MS is on one processor, and all are used.
@@ -48,5 +48,6 @@ mkdir reached.new
 status=0
 "$top/script/reach" --measure env ./tests/forks || status=$?
 [[ $status = 3 ]] || fail "exit status $status"
-grep -qx "$file 2 4 5 6" reached.new/tests-forks || fail "it notes: $(cat reached.new/*)"
+grep -qx "$file 2 4 5 6" reached.new/tests-forks ||
+	fail "script/reach records wrong lines: $(cat reached.new/*)"
 finish

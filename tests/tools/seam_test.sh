@@ -1,9 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: no layer but the one that may (build-aux/LAYERS: `call LAYER NAME...`) calls a function
-# of the system, also not by a macro, a header or the compiler's help: what was built is looked at,
-# in every layer's archive, under all names that the C library gives such a function (open64,
-# __open_2, __read_chk). And that this check can fail.
+# Promise: only the permitted layer (build-aux/LAYERS: `call LAYER NAME...`) calls a system
+# function, even through a macro, a header or the compiler. The test reads each layer's archive, and
+# knows the C library's aliases (open64, __open_2, __read_chk). It also finds planted calls.
 # Tier: plain
 set -euo pipefail
 # shellcheck source=tests/lib/assert.sh

@@ -41,9 +41,11 @@ for row in '' + -; do
 	check "the summary names the test" [ "$(tail -n 2 out | head -n 1)" = '    FAILED: a_test' ]
 done
 HOW=prints ends 1 '0 passed, 1 failed' bad
-check "also that of another suite" [ "$(tail -n 2 out | head -n 1)" = '    seed 1 FAILED: a_test' ]
+check "the summary names another suite's failed test" \
+	[ "$(tail -n 2 out | head -n 1)" = '    seed 1 FAILED: a_test' ]
 HOW=judges PYTHONPATH=$top/tests/lib ends 1 '0 passed, 1 failed' bad
-check "and the finding of a Python test" [ "$(tail -n 2 out | head -n 1)" = '    FAILED: a: why' ]
+check "the summary has a Python test's finding" \
+	[ "$(tail -n 2 out | head -n 1)" = '    FAILED: a: why' ]
 
 cat >list <<'END'
 . script/lib/steps.sh

@@ -50,18 +50,19 @@ assert_stderr '^skipped a part of tests/quick: no zsh$'
 assert_stderr '^FAILED: the cause$'
 assert_stderr '^1100$'
 check "only the end of a log is shown" [ "$(count '^1001$' err)" -eq 0 ]
-check "make's own summary is not" [ "$(count 'make\|TOTAL' err)" -eq 0 ]
+check "make's own summary is hidden" [ "$(count 'make\|TOTAL' err)" -eq 0 ]
 tail -n 4 err >out
 check "what the build lacks comes last" grep -q 'built without clusters' out
-check "the last line counts" [ "$(tail -n 1 err)" = '2 passed, 1 failed' ]
+check "the last line has the counts" [ "$(tail -n 1 err)" = '2 passed, 1 failed' ]
 check "the default is a sample" grep -qx 'one in 45' build/test/tests/quick.log
 check "each test's seconds are recorded" [ "$(count '^[0-9.]* tests/' build/test/seconds)" -eq 4 ]
-check "they are its own" grep -q '^[0-9.]*[1-9][0-9.]* tests/slow.sh$' build/test/seconds
+check "the slow test's seconds are above zero" \
+	grep -q '^[0-9.]*[1-9][0-9.]* tests/slow.sh$' build/test/seconds
 
 printf '50 tests/absent.sh\n40 tests/quick.sh\n1 tests/slow.sh\n' >build/test/seconds
 check "the last run counts more than tests/seconds" \
 	[ "$(in_order)" = 'tests/absent.sh tests/quick.sh tests/wrong.sh tests/slow.sh' ]
 TESTS=tests/quick.sh bash script/test --all >err 2>&1 || fail "one test fails: $(cat err)"
 check "--all tries every case" grep -qx 'one in 1' build/test/tests/quick.log
-check "the others keep their seconds" grep -qx '50 tests/absent.sh' build/test/seconds
+check "tests that did not run keep their seconds" grep -qx '50 tests/absent.sh' build/test/seconds
 finish

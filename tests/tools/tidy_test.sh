@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: build-aux/tidy lets a tidy tree pass, and finds each sin that it is there to find.
+# Promise: build-aux/tidy accepts a clean tree, and reports each kind of violation.
 # Tier: plain
 set -euo pipefail
 # shellcheck source=tests/lib/assert.sh
@@ -45,7 +45,7 @@ expect_findings() {
 	local file finding
 	if abs_top_srcdir='' TIDY_CPPFLAGS='' "$top/build-aux/tidy" "$work/tree" \
 		>"$work/out" 2>&1; then
-		fail "it passes a tree with ${#wanted[@]} sins"
+		fail "tidy accepts a tree with ${#wanted[@]} violations"
 	fi
 	for want in "${wanted[@]}"; do
 		file=${want%% *} finding=${want#* }

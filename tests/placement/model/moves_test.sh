@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: while prefixes move between servers that are killed, and so is the command, no read goes
-# back behind an acknowledged write or an earlier read, and no key gets lost, or is missing in a
-# list or a stream. ARYAVARTH_MOVES says how often one moves to and fro, ARYAVARTH_CLUSTER_MOVES how
-# many leave a cluster. ARYAVARTH_SEED sets the choices.
+# Promise: while prefixes move and the servers and the command are killed, no read is older than an
+# acknowledged write or an earlier read. No key is lost, or missing from a list or a watch.
+# ARYAVARTH_MOVES is the number of moves between single servers, and ARYAVARTH_CLUSTER_MOVES of
+# those out of a cluster. ARYAVARTH_SEED sets the choices.
 # Tier: tsan_soak
 moves=${ARYAVARTH_MOVES-}
 cluster_moves=${ARYAVARTH_CLUSTER_MOVES:-1}
@@ -14,8 +14,8 @@ moves=${moves:-$((3 / one_in_few + 1))}
 
 command -v python3 >/dev/null || { echo "skipped: there is no python3"; exit 77; }
 mover=$top/tests/placement/model/moves.py
-check "single machines keep their promises" \
+check "moves between single servers stay consistent" \
 	python3 -B "$mover" "$aryavarth" "$host" machines "$moves" "$seed"
-! has_cluster_support || check "and so does a cluster" \
+! has_cluster_support || check "moves out of a cluster stay consistent" \
 	python3 -B "$mover" "$aryavarth" "$host" cluster "$cluster_moves" "$seed"
 finish
