@@ -6,6 +6,9 @@
  * The election timeout follows the round-trip time to the voters. Bulk data fills a link's queue
  * until packets are dropped, pings among them, and TCP needs several round trips to repair that.
  *
+ * A leader whose pings arrive, but not its entries, is replaced about 2 s later than a dead one.
+ * A wrong MTU has that effect.
+ *
  * Threads: the commit thread. */
 #ifndef ARY_CLUSTER_PEER_HEALTH_H
 #define ARY_CLUSTER_PEER_HEALTH_H

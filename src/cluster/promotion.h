@@ -4,6 +4,8 @@
  * the round began. It can follow once it finishes a round in time. A count of missing entries would
  * not tell, because they may be large, and the link slow.
  *
+ * A member whose disk is full gets no vote.
+ *
  * Threads: the commit thread. */
 #ifndef ARY_CLUSTER_PROMOTION_H
 #define ARY_CLUSTER_PROMOTION_H

@@ -6,7 +6,13 @@
  *   The next leader may be stopping too, and then sends them nothing.
  *
  * A former leader then refuses the forwarded writes that still arrive, so that their nodes retry
- * them. If it closed the connections at once, their outcome would be unknown. */
+ * them. If it closed the connections at once, their outcome would be unknown.
+ *
+ * The catch-up may take --peer-election-ms or 1 s, whichever is longer. The leader also waits
+ * for the writes that a slow link still carries. Both waits end at --shutdown-timeout-ms.
+ * Otherwise the leader does not wait for followers that are unreachable, already lagging or out
+ * of disk space. A paused follower counts as unreachable once it has read nothing from a full
+ * connection for 3 s. */
 #include <inttypes.h>
 
 #include "base/diag.h"

@@ -1,7 +1,14 @@
 /* SPDX-License-Identifier: MIT */
 /* Snapshot install (state transfer): a node gets the whole store of a peer, as a copy of its
  * segment files. The receiver pulls them over a connection of its own. Raft's InstallSnapshot
- * message only tells it to do so. repair/copy_stream.h describes the transfer of the files. */
+ * message only tells it to do so. repair/copy_stream.h describes the transfer of the files.
+ *
+ * - A sender with many stale bytes compacts first. That drops what was spared for the receiver,
+ *   or for a lost node that it replaces. Records that another absent member lacks stay.
+ * - Another sender has other segments, so the copy would mostly begin again. The receiver turns
+ *   to another member only after its sender has failed for 5 seconds.
+ * - `compact --full` at the leader does not wait, so the receiver may need a second copy.
+ * - The receiver closes its store first, so it never holds two indexes. */
 #include <inttypes.h>
 #include <stdlib.h>
 

@@ -3,6 +3,18 @@
  * socket pairs, and with cgroup v2 also for those of TCP. Left alone, the kernel gives a stalled
  * client several MiB. While memory is ample, these functions change nothing.
  *
+ * Measured KiB for each client on loopback, as heap + kernel + TCP buffers, without the bodies.
+ * The sources are RssAnon, a cgroup's memory.kmem.usage_in_bytes, and `ss -m`.
+ *
+ *   client                                 plain            TLS
+ *   in the handshake                                        18 + 1 + 0
+ *   idle                                   32 + 1 + 0       44 + 6 + 0
+ *   idle watcher                           1 + 1 + 0        13 + 8 + 0
+ *   stalled download                       21 + 2 + 3,877   97 + 200 + 269
+ *   ... while memory is short              29 + 2 + 36      58 + 24 + 35
+ *   sends while the server does not read   14 + 2 + 128     43 + 227 + 467
+ *   ... while memory is short              17 + 2 + 24      61 + 20 + 32
+ *
  * Threads: any.
  * Limits: a socket keeps its bounds when the cap changes. Bytes that are sent but unacknowledged
  * have no bound, so that a download fills a distant link. stalled.h bounds the sum of all

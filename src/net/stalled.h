@@ -5,6 +5,9 @@
  * A socket is stalled if no data has moved in either direction for ARY_STALLED_MS. The sockets are
  * global, as the cap is.
  *
+ * If all clients of a full 64 MiB stall at once and in both directions, their TCP buffers reach
+ * 6 MiB until they count as stalled.
+ *
  * Threads: any.
  * Limits: the sockets are sampled, so a burst of clients exceeds the share until the next check. A
  * closed socket is not counted, although the kernel may still try to send its last bytes. */

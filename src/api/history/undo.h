@@ -5,7 +5,10 @@
  *
  * Heartbeats: a chunk may take minutes. Meanwhile the history thread wakes the event loop now and
  * then, which sends an empty line. The first heartbeat begins the response with 200, so it comes
- * only after the point in time was accepted. A later failure aborts the body before its Mark. */
+ * only after the point in time was accepted. A later failure aborts the body before its Mark.
+ *
+ * A user's undo or export works in passes. A pass holds the user's share of memory divided by
+ * --user-streams, but at least 1 MiB. Users take turns on the history thread, a pass each. */
 #ifndef ARY_API_HISTORY_UNDO_H
 #define ARY_API_HISTORY_UNDO_H
 

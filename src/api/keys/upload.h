@@ -3,6 +3,11 @@
  * as soon as it is complete, so that at most one chunk is in memory. After the last chunk, a final
  * write refers to the parts.
  *
+ * A part has 256 KiB. A small write waits for the parts in its own commit group and in the one
+ * before. Larger parts would delay it more, and smaller parts would slow uploads. Four parts at
+ * a time are as fast as parts of 1 MiB. Under constant small writes with a slow fsync, three
+ * parts are stored in every second group.
+ *
  * Threads: one at a time for each call. */
 #ifndef ARY_API_KEYS_UPLOAD_H
 #define ARY_API_KEYS_UPLOAD_H

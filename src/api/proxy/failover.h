@@ -15,6 +15,10 @@
  *
  * The `target` of a request lacks the path of the address. After a `wake`, its `url` is the address
  * of the last attempt.
+ *
+ * An address counts as silent after a second, so a write can still have an unknown outcome in
+ * the second after a node freezes.
+ *
  * Threads: any. An attempt may start on the thread that has ended the one before. */
 #ifndef ARY_API_PROXY_FAILOVER_H
 #define ARY_API_PROXY_FAILOVER_H

@@ -4,7 +4,11 @@
  *
  * An event loop serves all its ready connections in each iteration. So a read has waited at least
  * since the first read of its iteration. The wait in the listen backlog is added for all reads,
- * also on keep-alive connections, because only short iterations let new connections in. */
+ * also on keep-alive connections, because only short iterations let new connections in.
+ *
+ * A read is also late if the backlog is full. Long counts take turns, and a late one ends if its
+ * client has closed. A TLS handshake is skipped only if its client has closed, because it may be
+ * for a probe or a write. */
 #ifndef ARY_API_RATE_SHED_H
 #define ARY_API_RATE_SHED_H
 

@@ -5,6 +5,10 @@
  * The server reads its token file before it has locked the directory. So a copy can be read at any
  * time, and changes wait in memory until ary_jwks_copies_enable. A failure is logged, and stops
  * nothing.
+ *
+ * A copy with outdated keys that cannot be replaced, as on a full disk, is removed. The write is
+ * then retried every ten seconds.
+ *
  * Threads: any, but one at a time for each copy. */
 #ifndef ARY_APP_JWKS_COPY_H
 #define ARY_APP_JWKS_COPY_H

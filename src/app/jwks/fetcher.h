@@ -8,6 +8,11 @@
  * Invariants: only the token file and the provider choose a URL, never a token. Only public keys
  * count. A valid set replaces the old one, even if it has no usable key. After any failure the old
  * set stays, until it is ARY_JWKS_AGE_MS_MAX old.
+ *
+ * The file of `ca=` is read for each fetch. An `openid-configuration` is read again after an
+ * hour, or after a failure. If it cannot be downloaded, or leaves too little time for the set,
+ * the last `jwks_uri` serves.
+ *
  * Threads: call all functions from one thread at a time. */
 #ifndef ARY_APP_JWKS_FETCHER_H
 #define ARY_APP_JWKS_FETCHER_H

@@ -4,6 +4,8 @@
  *
  * This header has the arithmetic, as pure functions. memory.h has the figures in force.
  *
+ * A *cap* is the share that one kind of buffer gets now.
+ *
  * Threads: any.
  * Limits: below 64 MiB, the floors and a full index together exceed the limit. */
 #ifndef ARY_BASE_MEMORY_BUDGETS_H

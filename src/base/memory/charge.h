@@ -9,6 +9,14 @@
  *
  * Only a small request may grow while the process is at its ceiling (pressure.h).
  *
+ * A request counts as:
+ * - PUT: its body, up to 1 MiB.
+ * - GET: its response. A value also counts with its record, and a large value with one part.
+ * - A transaction: up to 3 times its body, and 1 KiB for each change.
+ * - PATCH: the patch, the stored record, the result, and 24 to 48 bytes for each JSON member.
+ * - An upload of lines: 1 to 4 MiB, and 3 times a long line.
+ * - A prefix delete: like an upload of lines, but only while the budget is capped.
+ *
  * Threads: one at a time for each charge. */
 #ifndef ARY_BASE_MEMORY_CHARGE_H
 #define ARY_BASE_MEMORY_CHARGE_H

@@ -7,6 +7,9 @@
  * below ary_budgets_resident_bytes. The commit thread makes no claims, as that ceiling leaves room
  * for it. Nothing is measured or refused while the bodies have no cap.
  *
+ * Without room, a read from the disk waits up to a second, and a compaction up to ten. A change
+ * feed pauses, and sends only heartbeats.
+ *
  * Threads: any.
  * Limits: only as exact as the kernel's counter, which some kernels update in batches. */
 #ifndef ARY_BASE_MEMORY_PRESSURE_H

@@ -5,6 +5,11 @@
  * A dial aborts the request when libcurl is about to look up a name. The request then starts again,
  * with the addresses in libcurl's DNS cache. Its URL stays, so TLS still checks the name. A request
  * on a keep-alive connection needs none of this.
+ *
+ * The keepalive stops a NAT from forgetting a long poll. The first lookup of a name has no stale
+ * addresses, so the request waits for it. If a variable such as https_proxy is set, commands and
+ * fetches of JWK sets wait for each lookup.
+ *
  * Threads: one for each dial. */
 #ifndef ARY_HTTP_UPSTREAM_DIAL_H
 #define ARY_HTTP_UPSTREAM_DIAL_H

@@ -9,6 +9,10 @@
  * the server has closed with last words: TLS's close_notify, or a gateway's 408. A write on such a
  * connection would have an unknown outcome. libcurl names the connection of a request only by its
  * ports, so this module has a hash table of the sockets by port.
+ *
+ * A shard may come back under its name with a new IP address. So a connection is reused for at
+ * most five minutes, and never after another store has answered on it.
+ *
  * Threads: one. */
 #ifndef ARY_HTTP_UPSTREAM_POOL_H
 #define ARY_HTTP_UPSTREAM_POOL_H

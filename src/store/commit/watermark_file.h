@@ -7,7 +7,7 @@
  * - At a close, after the closing Mark, and before a compaction renames its output. Then the file
  *   is synced too, and its directory if the file is new.
  * - While the store runs, within `watermark_interval_ms` (10 ms) of a group's fsync. Then the file
- *   is not synced.
+ *   is not synced. A write after each fsync would slow a single client.
  *
  * So after any crash, the watermark is never ahead of the log on disk. A watermark stays true:
  * - A segment's directory entry is synced before its first line. A segment is deleted only after a

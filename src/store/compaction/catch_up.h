@@ -10,6 +10,9 @@
  * follows the volume and the live data. A member that lacks more needs a snapshot install. The
  * spared segments then have the writes that are made during that install.
  *
+ * Nothing is spared with --full, or on a full disk. Nor is anything spared for a member whose
+ * disk is full: after deletes and a compaction, that member copies the smaller store.
+ *
  * Threads: the commit thread's, except for ary_catch_up_wait. */
 #ifndef ARY_STORE_COMPACTION_CATCH_UP_H
 #define ARY_STORE_COMPACTION_CATCH_UP_H

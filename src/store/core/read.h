@@ -2,6 +2,10 @@
 /* Warm reads: the read of a GET on an event loop, from the page cache. It reuses what earlier reads
  * have left: a cached reply, or else their buffers.
  *
+ * Each read verifies a checksum and decodes JSON, which rules out sendfile. The kernel's two
+ * copies cost more than the decoding. Reads do not use mmap either: a page fault would block an
+ * event loop, and may make 2 MiB resident for one short read.
+ *
  * Threads: any. */
 #ifndef ARY_STORE_CORE_READ_H
 #define ARY_STORE_CORE_READ_H

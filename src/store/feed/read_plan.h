@@ -6,6 +6,9 @@
  * A plan is not a snapshot, and pins nothing. It has each value that stays current while the plan
  * is built. A compaction may move the values afterwards.
  *
+ * The feed scans instead if the plan gets no memory, or if the log is smaller than the plan's
+ * lines plus 4 KiB for each. After a page cache miss, lines within 64 KiB count as neighbours.
+ *
  * Threads: one at a time for each plan.
  * Memory: 24 bytes a key, from a budget that all plans of the process share. A plan leaves as much
  * of the budget free as it takes. Its first ARY_READ_PLAN_SURE_KEYS keys are never refused. */
