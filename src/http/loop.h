@@ -4,6 +4,11 @@
  * libmicrohttpd's own epoll thread is not used because of a bug: if the number of ready connections
  * is a multiple of 128, that thread blocks although there is work. Our thread waits on the daemon's
  * epoll descriptor instead, and calls MHD_run, which never waits.
+ *
+ * Most of a small request's time goes to HTTP and the kernel: one recvfrom and one sendto. By
+ * default there is one loop fewer than processors, because the commit thread and the kernel need
+ * one too. On two processors, one loop stores more durable values than two.
+ *
  * Threads: create, start, quiesce and stop belong to one thread. That thread may call ary_loop_take
  * and ary_loop_turn only if the loop has no thread of its own. */
 #ifndef ARY_HTTP_LOOP_H

@@ -16,7 +16,7 @@
 #include "net/buffers.h"
 #include "net/tls/terminator.h"
 
-/* What a client counts against its cap. The figures of PERFORMANCE.md are for idle and for
+/* What a client counts against its cap. The figures of net/buffers.h are for idle and for
  * stalled clients, and these lie between them. */
 enum {
 	/* Beside the header space: the request, the socket, and a share of the surplus. */

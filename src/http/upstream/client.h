@@ -9,6 +9,9 @@
  * By itself, libcurl retries a request if a reused keep-alive connection turns out to be dead. This
  * client prevents that for writes, because the other shard may have received the first attempt.
  * If the connection is closed before a byte is sent, any request takes another one (pool.h).
+ *
+ * libcurl and its system calls take half of the proxy's time.
+ *
  * Threads: any may submit requests; the functions below belong to one thread. */
 #ifndef ARY_HTTP_UPSTREAM_CLIENT_H
 #define ARY_HTTP_UPSTREAM_CLIENT_H

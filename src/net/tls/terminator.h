@@ -10,6 +10,10 @@
  *
  * While memory is short, fewer handshakes run at once. Further clients wait in the listen backlog
  * until a handshake ends, or has stalled for three seconds.
+ *
+ * Each thread alternates between handshakes and open connections, so a burst of new clients does
+ * not stall requests.
+ *
  * Threads: start, quiesce and stop belong to one thread. */
 #ifndef ARY_NET_TLS_TERMINATOR_H
 #define ARY_NET_TLS_TERMINATOR_H

@@ -8,6 +8,11 @@
  *
  * Use: ary_append_begin, ary_append_line (any number), ary_append_commit. Until the commit nothing
  * is on disk, and another begin discards the group.
+ *
+ * Preallocation (log/segment.h) helps most with few clients, and a larger step than the default
+ * gains nothing. A group of more than 64 KiB gets none, because writing its bytes twice costs
+ * more than it saves.
+ *
  * Threads: the commit thread's. Opening and closing the store also use these functions, while that
  * thread does not run. */
 #ifndef ARY_STORE_COMMIT_APPEND_H

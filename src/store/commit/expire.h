@@ -2,6 +2,10 @@
 /* Active expiry: writes Expire records (tombstones) for values whose TTL is over
  * (store/core/expiry.h), and removes their keys from the index.
  *
+ * When a node becomes the leader for the first time after its start, it recomputes when its
+ * loaded keys expire. Writes wait meanwhile, for a time that grows with the keys that have a
+ * TTL.
+ *
  * Threads: the commit thread's. */
 #ifndef ARY_STORE_COMMIT_EXPIRE_H
 #define ARY_STORE_COMMIT_EXPIRE_H
