@@ -51,6 +51,27 @@ expect 0 help compact
 tr -s ' \n' ' ' <"$work/out" >"$work/words"
 check "help compact warns that --full deletes history" grep -q 'delete all history' "$work/words"
 
+# The topics of src/app/help_topics.c: the table's first and last, a shared one, and two of a
+# command. Each line has a command, a title, and words of the topic's last rule.
+while IFS='|' read -r command title rule; do
+	expect 0 help "$command" --all
+	equals "topics '$title' in help $command --all" "$(count -xF "$title:" "$work/out")" 1
+	tr -s ' \n' ' ' <"$work/out" >"$work/words"
+	check "help $command --all has '$rule'" grep -qF -e "$rule" "$work/words"
+	equals "topics '$title' in help $command" "$(count -xF "$title:" "$work/$command.help")" 0
+	tr -s ' \n' ' ' <"$work/$command.help" >"$work/words"
+	equals "rules '$rule' in help $command" "$(count -F -e "$rule" "$work/words")" 0
+done <<'END'
+set|On a server|cannot be combined with options such as --durability
+watch|After a rollback|uses its lost revisions again
+export|After a rollback|uses its lost revisions again
+lock|When the lock is lost|on a busy host
+lock|Signals|timeout --foreground
+token|The URL in an issuer line|503 if the fetch fails
+END
+expect 0 help set --all
+equals "topics of lock in help set --all" "$(count -xF 'Signals:' "$work/out")" 0
+
 expect 0 help --man
 cp "$work/out" "$work/aryavarth.1"
 for section in NAME SYNOPSIS DESCRIPTION COMMANDS OPTIONS 'EXIT STATUS' ENVIRONMENT FILES; do
