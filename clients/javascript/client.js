@@ -279,7 +279,7 @@ class Client {
     const reply = await this.#failover.send(request, options)
     if (reply.status === 404) return undefined
     try {
-      seqOf(reply) // The page of another server is no value.
+      seqOf(reply) // The page of another server is not a value.
     } catch (error) {
       reply.attempt.close()
       throw error

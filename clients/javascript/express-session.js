@@ -14,10 +14,8 @@ const CAS_TRIES = 3
 const PLACEHOLDER = {ttl: 60, ifAbsent: true}
 
 /**
- * Calls back outside the promise, so that an exception of the callback is no failure of the store.
- * @template T
- * @param {Callback<T> | undefined} callback
- * @param {() => Promise<T>} work
+ * Calls back outside the promise, so that an exception of the callback is not a failure of the
+ * store. @template T @param {Callback<T> | undefined} callback @param {() => Promise<T>} work
  */
 function answer(callback, work) {
   work().then(result => queueMicrotask(() => callback?.(null, result)), error => {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Keys in URLs and in JSON. A key is a string. A byte that is no UTF-8 appears in it as one of
+// Keys in URLs and in JSON. A key is a string. A byte that is not UTF-8 appears in it as one of
 // U+DC80 to U+DCFF, as with Python's surrogateescape.
 
 export const SURROGATE = /\p{Surrogate}/u

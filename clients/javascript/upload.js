@@ -42,7 +42,7 @@ export class Upload {
     this.#next.catch(() => {})
   }
 
-  /** The time that the source takes is no lack of progress. */
+  /** The time that the source takes is not a lack of progress. */
   get progressAt() {
     return Math.min(this.#readAt, now())
   }

@@ -187,7 +187,7 @@ export interface Store {
   add(folder: string, value: unknown): Promise<string>
   /**
    * Adds BY, or 1, to a counter, and resolves to the sum. It is neither queued nor repeated. A sum
-   * that is no safe integer is stored, but rejects with a RangeError whose `sum` is a BigInt.
+   * that is not a safe integer is stored, but rejects with a RangeError whose `sum` is a BigInt.
    */
   incr(target: string | Item, by?: number): Promise<number>
   /** Resolves once the server has every queued change. Rejects if it refuses one. */

@@ -75,6 +75,6 @@ async function checkRounding({value, seq}, load) {
 /** @param {string} sum of an increment. Throws unless it is a safe integer. */
 function exactSum(sum) {
   if (Number.isSafeInteger(Number(sum))) return Number(sum)
-  const message = `The counter is now ${sum}, which is no safe integer. Use this error's \`sum\`.`
+  const message = `The counter is now ${sum}, not a safe integer. Use this error's \`sum\`.`
   throw Object.assign(new RangeError(message), {sum: BigInt(sum)})
 }

@@ -13,7 +13,7 @@
 function onlyPlainData(name, value) {
   const given = this[name]
   if (given instanceof Object && !Array.isArray(given) && !isObject(given))
-    throw new TypeError('This value is no JSON')
+    throw new TypeError('This value is not JSON')
   return value
 }
 

@@ -259,7 +259,7 @@ class Store {
   /** @param {Owner} owner */
   #newReplica(owner) {
     if (this.#isPrivate && owner.label && !owner.sub)
-      throw new RangeError('The prefix has {sub}, but the token is no JWT')
+      throw new RangeError('The prefix has {sub}, but the token is not a JWT')
     const sub = this.#isPrivate && owner.sub
     /** @type {Replica} */
     const replica = new Replica(this, {

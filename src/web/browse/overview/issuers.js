@@ -8,7 +8,7 @@ const LOCKOUT_REFUSALS = 5
 
 /** @type {Record<string, string>} */
 const REASON_TEXTS = {
-  opaque: 'The token is not in the token file, and is no JWT.',
+  opaque: 'The token is not in the token file, and is not a JWT.',
   malformed: 'The form of the JWT, or a required claim, is wrong.',
   type: 'The JWT is a logout token or a security event.',
   issuer: 'No issuer line has the iss of the JWT.',

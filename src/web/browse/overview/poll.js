@@ -23,7 +23,7 @@ const overviewUser = () => me ?? earlyUser
 /**
  * Returns the body of a response. Throws an error whose message is for the user.
  * @param {string} path
- * @param {RegExp} [usable] a body that matches is no error, whatever its status
+ * @param {RegExp} [usable] a body that matches is not an error, whatever its status
  */
 async function pollText(path, usable) {
   const signal = AbortSignal.timeout(POLL_TIMEOUT_MS)
