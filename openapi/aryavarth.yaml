@@ -44,7 +44,7 @@ info:
     **Ignored parameters**: `_` is always ignored, because some clients add it to bypass caches. GET of a probe, of
     `/metrics`, `/stats` or `/cluster`, and of a help page ignores every parameter that it does not know. So do GET and
     HEAD of a key, with three exceptions that get 400. The first is a typo of a known name: one letter added, missing,
-    changed or swapped, or another case. A name of one letter is no typo. The second is a parameter of another method,
+    changed or swapped, or another case. A name of one letter is not a typo. The second is a parameter of another method,
     such as `incr`. The third are names that people guess or know from other stores: `cas`, `recurse`, `wait`, `rev`,
     `revision`, `seq`, `version`, `if_seq`, `prevExist`, `nx` and `ex`.
 
@@ -6896,7 +6896,7 @@ components:
                 status: 413
                 detail: 'a page ends at 1048576 bytes of text or 4194304 bytes of stored values, and holds only 2 of these keys'
     UnsupportedPatch:
-      description: The body is no JSON merge patch by its Content-Type, or it has a Content-Encoding.
+      description: The body is not a JSON merge patch by its Content-Type, or it has a Content-Encoding.
       x-problems:
         - unsupported-patch
       headers:
@@ -7574,9 +7574,9 @@ components:
                 key: Gemfile.lock
     UpdateRefused:
       description: |
-        The change is refused, and the value stays as it is. `not-a-number`: it is no signed 64-bit integer.
+        The change is refused, and the value stays as it is. `not-a-number`: it is not a signed 64-bit integer.
         `out-of-range`: the result would pass `min`, `max` or 64 bits; `Aryavarth-Expires` says when the counter expires.
-        `not-json`: the value is no JSON, is nested deeper than 64, or has a Content-Encoding. With `ID`, `lock-lost`: the
+        `not-json`: the value is not JSON, is nested deeper than 64, or has a Content-Encoding. With `ID`, `lock-lost`: the
         client does not hold the lock; `lives-elsewhere`: another shard owns the lock.
       x-problems:
         - not-a-number
@@ -8738,7 +8738,7 @@ components:
           description: Number of values that have expired since the start.
         cache_bytes:
           $ref: '#/components/schemas/Count'
-          description: The size beyond which this store evicts values (`--cache-bytes`). 0 if the store is no cache.
+          description: The size beyond which this store evicts values (`--cache-bytes`). 0 if the store is not a cache.
         evicted:
           $ref: '#/components/schemas/Count'
           description: Number of values that were evicted since the start.

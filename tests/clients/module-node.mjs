@@ -89,7 +89,7 @@ const cases = {
   async 'open() says what it lacks'() {
     await assert.rejects(open(), /needs the `url`/)
     await assert.rejects(openStore('users/'), /the option `token`/)
-    await assert.rejects(openStore('users/{sub}/', 'for-anna'), /no JWT/)
+    await assert.rejects(openStore('users/{sub}/', 'for-anna'), /not a JWT/)
     await assert.rejects(openStore('users/', 'wrong'), {status: 401})
     await assert.rejects(openStore('users/', () => jwtOf('a', {aud: 'b'})), {status: 401})
     await assert.rejects(openStore('script/', () => jwtOf('a')), {status: 403})
