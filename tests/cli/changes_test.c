@@ -145,7 +145,7 @@ TEST(watch_exec_passes_each_change_to_the_command)
 	script_end(&play.script);
 }
 
-TEST(a_command_that_fails_ends_the_watch)
+TEST(failed_exec_command_ends_the_watch_and_prints_the_revision_to_resume)
 {
 	struct program program;
 	struct play play;

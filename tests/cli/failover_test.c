@@ -108,7 +108,7 @@ TEST(read_fails_over_after_any_node_failure)
 	}
 }
 
-TEST(a_write_that_times_out_is_not_repeated)
+TEST(write_that_times_out_reports_an_unknown_outcome_without_failover)
 {
 	struct pair pair = {.first = {.reply = {.hangs = true}}};
 
@@ -131,7 +131,7 @@ TEST(key_not_found_causes_no_failover)
 	end(&pair, 0);
 }
 
-TEST(output_that_has_begun_is_not_repeated)
+TEST(get_does_not_fail_over_after_printing_part_of_the_value)
 {
 	struct pair pair = {
 		.first = {.reply = {.text = "HTTP/1.1 200 OK\r\n" TAG "Content-Length: 5\r\n\r\nva",
@@ -144,7 +144,7 @@ TEST(output_that_has_begun_is_not_repeated)
 	end(&pair, 0);
 }
 
-TEST(input_that_was_read_is_not_repeated)
+TEST(import_does_not_fail_over_after_consuming_stdin)
 {
 	struct pair pair = failing(0);
 
@@ -154,7 +154,7 @@ TEST(input_that_was_read_is_not_repeated)
 	end(&pair, 0);
 }
 
-TEST(the_message_has_the_reason_of_a_node_that_responds_and_all_addresses)
+TEST(error_after_all_nodes_fail_has_a_servers_reason_and_every_address)
 {
 	struct pair pair = failing(0);
 	char reason[3 * SCRIPT_URL_BYTES];
@@ -180,7 +180,7 @@ static void answer_start_only(void *context, const struct stub_request *request,
 		stub_respond(reply, UNAVAILABLE, "", PROBLEM("starting", ""));
 }
 
-TEST(only_the_node_that_compacts_is_asked_for_the_result)
+TEST(compact_does_not_fail_over_while_polling_for_its_result)
 {
 	struct pair pair = {.second = {.status = "404 Not Found"}};
 

@@ -277,7 +277,7 @@ TEST(huge_error_body_is_not_read_to_its_end)
 	script_end(&script);
 }
 
-TEST(a_large_value_needs_little_memory)
+TEST(get_streams_a_512_mib_value_in_bounded_memory)
 {
 	struct script script = {.reply = {.filler_bytes = 512 * (size_t)MIB}};
 	const char *const words[] = {"get", "k", script.url, NULL};

@@ -85,7 +85,7 @@ TEST(reads_that_an_older_server_lacks_are_reported_as_unsupported)
 	script_end(&script);
 }
 
-TEST(only_a_command_with_stale_reads_suggests_them)
+TEST(no_leader_error_suggests_stale_only_for_commands_with_that_option)
 {
 	struct script script = {
 		.status = "503 Service Unavailable",
@@ -107,7 +107,7 @@ TEST(only_a_command_with_stale_reads_suggests_them)
 	script_end(&script);
 }
 
-TEST(a_page_that_is_cut_or_has_other_keys_is_not_printed)
+TEST(multi_get_fails_on_a_truncated_response_or_unrequested_keys)
 {
 	struct script script = {.status = "200 OK", .fields = "", .body = "{\"key\":\"a\"}\n"};
 	struct program program;

@@ -47,7 +47,7 @@ static void compact(struct script *script, const char *body, struct program *pro
 	script_end(script);
 }
 
-TEST(compact_full_waits_for_a_full_compaction)
+TEST(compact_full_succeeds_only_if_the_reported_run_was_a_full_one)
 {
 	struct script script = {
 		.status = "200 OK",
@@ -185,7 +185,7 @@ static void shed_the_first(void *context, const struct stub_request *request,
 		stub_respond(reply, "200 OK", "ETag: \"1\"\r\n", "value");
 }
 
-TEST(a_read_that_was_shed_is_repeated_until_its_timeout)
+TEST(get_refused_for_overload_is_retried_within_its_timeout)
 {
 	struct script script = {.stub = NULL};
 	struct program program;
@@ -249,7 +249,7 @@ static void answer_and_end(void *context, const struct stub_request *request,
 	stub_restart(script->stub, 0);
 }
 
-TEST(an_import_of_files_outlasts_a_restart)
+TEST(file_import_is_retried_after_a_server_restart)
 {
 	struct script script = {.stub = NULL};
 	struct program program;

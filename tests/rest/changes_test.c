@@ -12,7 +12,7 @@
 
 GROUP(rest_setup, rest_teardown);
 
-TEST(reply_has_all_changes_and_ends_with_a_mark)
+TEST(feed_from_the_start_lists_the_live_keys_and_ends_with_a_mark_line)
 {
 	struct rest *rest = rest_start(NULL);
 	struct stream stream;
@@ -80,7 +80,7 @@ TEST(feed_resumes_after_the_given_revision)
 }
 
 /* A seq that the store does not know is from another store, or was lost in a power failure. */
-TEST(unknown_revision_causes_a_resync)
+TEST(feed_after_an_unknown_revision_sends_a_reset_and_all_current_keys)
 {
 	struct rest *rest = *state;
 	struct stream stream;
@@ -94,7 +94,7 @@ TEST(unknown_revision_causes_a_resync)
 }
 
 /* nginx asks that way if nobody tells it otherwise. */
-TEST(http_1_0_gets_no_chunks)
+TEST(feed_over_http_1_0_is_sent_without_chunked_encoding)
 {
 	struct rest *rest = *state;
 	struct stream stream;
@@ -141,7 +141,7 @@ TEST(half_closed_client_gets_the_whole_feed)
 	changes_expect_end(&stream);
 }
 
-TEST(wrong_parameters_are_refused)
+TEST(feed_with_an_invalid_or_unknown_parameter_gets_400)
 {
 	struct rest *rest = *state;
 

@@ -108,7 +108,7 @@ static void restart(struct rest *rest, bool kill)
 	rest_reconnect(rest);
 }
 
-TEST(expiry_time_follows_a_clock_step)
+TEST(put_after_a_clock_step_computes_its_expiry_from_the_new_time)
 {
 	struct rest *rest = *state;
 	unsigned long long before_ms = server_now_ms();

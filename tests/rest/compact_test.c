@@ -101,7 +101,7 @@ static void *compact(void *context)
 	return NULL;
 }
 
-TEST(compaction_can_be_started_and_watched)
+TEST(async_compaction_gets_202_and_its_location_returns_a_report)
 {
 	struct rest *rest = *state;
 	struct client_reply reply;
@@ -119,7 +119,7 @@ TEST(compaction_can_be_started_and_watched)
 }
 
 /* The server of this test paces compactions so that one takes hours. */
-TEST(compaction_can_be_cancelled)
+TEST(delete_cancels_a_running_compaction_whose_caller_gets_409)
 {
 	static const char *const options[] = {"--compact-bytes-per-second=1", NULL};
 	struct rest *rest = rest_start(options);

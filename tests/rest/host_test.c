@@ -108,7 +108,7 @@ TEST(public_listener_checks_the_host_only_if_names_are_configured)
 }
 
 /* RFC 9112 section 3.2.2. */
-TEST(a_host_in_the_target_overrides_the_field)
+TEST(host_in_an_absolute_url_overrides_the_host_header)
 {
 	struct rest *rest = start("*.example, .corp", "127.0.0.1:0");
 

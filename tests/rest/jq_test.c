@@ -101,7 +101,7 @@ static size_t check_logs(const struct server *server)
 	return lines;
 }
 
-TEST(every_complete_line_is_json)
+TEST(every_complete_log_file_line_is_valid_json_under_write_load)
 {
 	struct rest *rest = *state;
 	struct load *load = load_start(rest->server->port, WRITERS);

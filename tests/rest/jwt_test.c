@@ -189,7 +189,7 @@ TEST(each_jwks_file_is_reloaded_independently)
 	assert_int_equal(count_messages(app, "eyJhbGci"), 0);
 }
 
-TEST(a_refused_token_file_is_applied_once_its_keys_are_there)
+TEST(refused_token_file_is_applied_once_its_missing_jwks_file_exists)
 {
 	struct app *app = *state;
 

@@ -11,7 +11,7 @@
 
 GROUP(rest_setup, rest_teardown);
 
-TEST(values_come_back_byte_for_byte)
+TEST(get_returns_binary_and_special_values_byte_for_byte)
 {
 	static const struct {
 		const char *bytes;
@@ -37,7 +37,7 @@ TEST(values_come_back_byte_for_byte)
 	}
 }
 
-TEST(value_of_a_mebibyte_comes_back)
+TEST(value_of_1_mib_round_trips_through_put_and_get)
 {
 	struct rest *rest = *state;
 	size_t size = 1024 * 1024;

@@ -159,7 +159,7 @@ static long memory_kib(const struct server *server)
 }
 
 /* A sanitizer's own memory is not ours to bound. */
-TEST(largest_value_takes_the_memory_of_a_few_chunks)
+TEST(put_and_get_of_the_largest_value_use_under_64_mib_of_memory)
 {
 	struct rest *rest = *state;
 	size_t size = largest_bytes();
@@ -282,7 +282,7 @@ static struct rest *start_with_limit(void)
 	return rest_start(options);
 }
 
-TEST(value_size_limit_is_exact)
+TEST(put_at_the_value_size_limit_succeeds_and_one_byte_more_gets_413)
 {
 	struct rest *rest = start_with_limit();
 
@@ -308,7 +308,7 @@ TEST(content_length_over_the_limit_is_refused_before_the_body)
 }
 
 /* Many clients look for an answer only when all is sent. */
-TEST(refused_body_may_be_sent_to_its_end)
+TEST(refused_upload_is_drained_so_that_the_client_gets_the_error)
 {
 	static const struct {
 		const char *key;
@@ -329,7 +329,7 @@ TEST(refused_body_may_be_sent_to_its_end)
 
 /* The body timeout applies to each MiB. The whole body takes longer than that, but each MiB is so
  * fast that the test also passes on a busy host. */
-TEST(refused_body_may_be_sent_slowly)
+TEST(slow_refused_upload_is_drained_beyond_the_body_timeout_and_gets_400)
 {
 	static const char *const options[] = {"--body-timeout-ms", "4000", NULL};
 	struct rest *rest = rest_start(options);

@@ -74,7 +74,7 @@ static void expect_odd_keys(struct rest *rest, const char *longest)
 	free(lines);
 }
 
-TEST_WITH(odd_keys_are_listed_as_they_were_put, NULL, NULL)
+TEST_WITH(keys_with_special_bytes_are_listed_intact_after_compaction_and_restart, NULL, NULL)
 {
 	static const char *const options[] = {"--rotate-bytes", "4096", NULL};
 	struct rest *rest = rest_start(options);
@@ -105,7 +105,7 @@ TEST_WITH(odd_keys_are_listed_as_they_were_put, NULL, NULL)
 	rest_end(rest);
 }
 
-TEST(head_tells_the_length_of_the_page)
+TEST(head_of_a_list_has_the_content_length_of_get)
 {
 	struct rest *rest = *state;
 	struct client_reply reply;

@@ -103,7 +103,7 @@ static int ask(const struct rest *rest, const char *text)
 	return status;
 }
 
-TEST(refused_requests_and_streams_count_too)
+TEST(refused_requests_and_change_feeds_are_counted_and_logged)
 {
 	struct rest *rest = *state;
 

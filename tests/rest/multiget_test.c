@@ -42,7 +42,7 @@ static long ask_numbers(struct rest *rest, const char *method, unsigned count, c
 	return status;
 }
 
-TEST(a_thousand_keys_fit_with_the_default_limits)
+TEST(multi_get_accepts_1000_keys_and_refuses_1001)
 {
 	struct rest *rest = *state;
 	char text[CLIENT_HEADER_BYTES];
@@ -93,7 +93,7 @@ static size_t body_bytes(struct rest *rest, const char *target, long status)
 	return size;
 }
 
-TEST(the_response_has_the_limits_of_a_page)
+TEST(multi_get_over_the_byte_limits_of_a_list_page_gets_413)
 {
 	const size_t tail = strlen("],\"prefixes\":[],\"next\":null}\n");
 	struct rest *rest = *state;
@@ -227,7 +227,7 @@ static void *count_up(void *context)
 	return NULL;
 }
 
-TEST_WITH(transfers_keep_their_sum_in_every_read, setup, rest_teardown)
+TEST_WITH(multi_get_sees_a_constant_total_during_transfers_and_compactions, setup, rest_teardown)
 {
 	struct rest *rest = *state;
 	struct bank bank = {.port = rest->server->port,

@@ -163,7 +163,7 @@ static void overdraw(void)
 	expect_last(send_as("ann", "POST /changes", "", changes("u/ann/", 1000, true)), 200, "");
 }
 
-TEST(new_token_gives_no_new_allowance_and_a_page_may_read_when_to_retry)
+TEST(rate_limited_user_gets_429_with_retry_after_even_with_a_new_jwt)
 {
 	overdraw();
 	expect_last(open_as("ann", "PUT /keys/u/ann/k", ""), 429, "1 writes a second");
@@ -175,7 +175,7 @@ TEST(new_token_gives_no_new_allowance_and_a_page_may_read_when_to_retry)
 	await_metric("rate_refusals_total{limit=\"writes\"}", 3);
 }
 
-TEST(requests_in_the_tarpit_get_their_responses)
+TEST(delayed_requests_of_a_rate_limited_user_all_get_their_responses)
 {
 	overdraw();
 	for (int round = 0; round < 6; round++) {
@@ -191,7 +191,7 @@ TEST(requests_in_the_tarpit_get_their_responses)
 	await_metric("user_streams", 0);
 }
 
-TEST(lines_are_slowed_down_to_the_rate_of_the_jwt_line)
+TEST(ndjson_upload_is_throttled_to_the_write_rate_of_its_jwt_rule)
 {
 	long long begin_ms = test_now_ms();
 
@@ -201,7 +201,7 @@ TEST(lines_are_slowed_down_to_the_rate_of_the_jwt_line)
 	await_metric("user_streams", 0);
 }
 
-TEST(each_kind_of_stream_counts_until_its_client_leaves)
+TEST(watches_long_polls_and_uploads_count_toward_the_user_stream_limit)
 {
 	const struct ary_bytes line = ary_bytes_of("{\"cmd\":\"Rm\",\"key\":\"u/ann/1\"}\n");
 
@@ -231,7 +231,7 @@ TEST(each_kind_of_stream_counts_until_its_client_leaves)
 	}
 }
 
-TEST(ended_stream_counts_only_as_a_request_until_its_client_closes)
+TEST(finished_feed_counts_toward_the_open_request_limit_until_closed)
 {
 	for (unsigned i = 0; i < REQUESTS; i++) {
 		int fd = open_as("ann", "GET /changes", "");
@@ -242,7 +242,7 @@ TEST(ended_stream_counts_only_as_a_request_until_its_client_closes)
 	expect_last(open_as("ann", "GET /changes", ""), 429, "32 open requests");
 }
 
-TEST(limit_of_zero_means_unlimited)
+TEST(user_write_and_stream_limits_of_zero_mean_unlimited)
 {
 	const char *const options[] = {"--tokens", tokens_path, "--user-writes=0",
 				       "--user-streams=0", NULL};
@@ -271,7 +271,7 @@ TEST(shutdown_ends_a_throttled_upload_and_names_the_line)
 	server_restart(rest->server);
 }
 
-TEST(requests_whose_bodies_never_come_are_bounded)
+TEST(user_with_32_requests_awaiting_bodies_gets_429)
 {
 	for (unsigned i = 0; i < REQUESTS; i++)
 		expect(open_as("ann", "PUT /keys/u/ann/k", AWAITS_BODY "1\r\n"), 100, "");
@@ -283,7 +283,7 @@ TEST(requests_whose_bodies_never_come_are_bounded)
 	assert_true(wire_is_closed_within(fd, WIRE_TIMEOUT_MS));
 }
 
-TEST(large_bodies_that_never_come_are_bounded)
+TEST(user_whose_pending_uploads_fill_its_memory_quota_gets_429)
 {
 	for (unsigned i = 0; i < 2; i++)
 		expect(open_as("ann", "PUT /keys/u/ann/k", AWAITS_BODY "9000000\r\n"), 100, "");
@@ -299,7 +299,7 @@ TEST(large_bodies_that_never_come_are_bounded)
 	expect_last(open_as("ann", "PUT /keys/u/ann/k", AWAITS_BODY "9000000\r\n"), 100, "");
 }
 
-TEST(open_uploads_of_lines_share_the_memory_of_their_user)
+TEST(second_open_ndjson_upload_exceeds_the_user_memory_quota_with_429)
 {
 	(void)send_as("ann", "POST /changes", "Content-Length: 999\r\n",
 		      changes("u/ann/", 1, false));
@@ -331,7 +331,7 @@ TEST(uploads_of_many_users_leave_memory_for_small_requests)
 	expect_last(send_as("bob", "POST /changes", "", changes("u/bob/", 1, false)), 200, "");
 }
 
-TEST(open_upload_cannot_grow_beyond_the_memory_of_its_user)
+TEST(upload_that_outgrows_the_user_memory_quota_gets_503)
 {
 	int fd = send_as("ann", "POST /changes", "Content-Length: 99999999\r\n",
 			 changes("u/ann/", 1, false));
@@ -370,7 +370,7 @@ static unsigned count_undone(char *token, const char *target)
 }
 
 /* Each stream may hold 1 MiB, and a changed key takes twice its length. A page is one pass. */
-TEST(undo_holds_only_a_part_of_the_memory_of_its_user)
+TEST(undo_page_is_shortened_to_fit_the_user_memory_quota)
 {
 	char prefix[1000];
 
@@ -443,7 +443,7 @@ TEST(refused_upload_holds_no_memory_while_its_body_is_missing)
 }
 
 /* The value is larger than the buffers of a connection. */
-TEST(large_responses_that_nobody_reads_are_bounded)
+TEST(user_whose_unread_responses_fill_its_memory_quota_gets_429)
 {
 	char status[4] = "200";
 

@@ -409,7 +409,7 @@ static void expect_cut_off(struct stream *stream)
 	stream_close(stream);
 }
 
-TEST(streams_of_a_removed_token_end)
+TEST(removing_a_token_disconnects_only_its_watch_streams)
 {
 	static const char field[] = "Authorization: Bearer token-to-read-in\r\n";
 	static const char event_field[] = "Authorization: Basic eDp0b2tlbi10by1yZWFkLWlu\r\n"
@@ -441,7 +441,7 @@ TEST(streams_of_a_removed_token_end)
 }
 
 /* A file that is wrong or gone changes nothing. */
-TEST(bad_file_is_reported_and_ignored)
+TEST(invalid_or_deleted_token_file_leaves_the_old_tokens_in_force)
 {
 	const struct guarded *guarded = *state;
 	char *text = server_read_messages(guarded->rest->server);

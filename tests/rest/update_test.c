@@ -85,7 +85,7 @@ TEST(an_increment_counts_from_zero_and_stores_the_bare_number)
 	expect_problem(ask("POST", "/keys/n?incr", NULL, NULL), 409, "not-a-number");
 }
 
-TEST(a_wrong_request_creates_nothing)
+TEST(invalid_increment_or_patch_is_refused_and_creates_no_key)
 {
 	static const char *const targets[] = {"/keys/w?incr=1.5", "/keys/w?incr&max=",
 					      "/keys/w?incr=9223372036854775808",
@@ -112,7 +112,7 @@ TEST(a_wrong_request_creates_nothing)
 	assert_int_equal(ask("GET", "/keys/w", NULL, NULL), 404);
 }
 
-TEST(the_expiry_stays_unless_a_patch_states_it)
+TEST(increment_and_patch_keep_the_expiry_unless_the_patch_sets_a_ttl)
 {
 	char expires[CLIENT_HEADER_BYTES];
 
@@ -130,7 +130,7 @@ TEST(the_expiry_stays_unless_a_patch_states_it)
 	assert_string_equal(header("Aryavarth-Expires"), "");
 }
 
-TEST(a_retry_with_if_match_is_not_applied_twice)
+TEST(increment_retried_with_the_same_if_match_gets_412)
 {
 	char condition[2 * CLIENT_HEADER_BYTES];
 
@@ -151,7 +151,7 @@ static char *make_object(char name, int size)
 	return text;
 }
 
-TEST(patch_value_and_result_may_have_one_mib)
+TEST(patch_gets_413_if_its_body_the_value_or_the_result_exceeds_1_mib)
 {
 	char *full = make_object('a', MIB);
 	char *above = make_object('a', MIB + 1);

@@ -132,7 +132,7 @@ TEST(long_poll_times_out_with_304_or_404)
 }
 
 /* An expired value is gone although its record is still in the log. */
-TEST(expiry_ends_the_wait)
+TEST(long_poll_returns_404_when_the_key_expires)
 {
 	struct rest *rest = *state;
 	char known[64];
@@ -189,7 +189,7 @@ static void write_on(void *context)
 	wire_close(fd);
 }
 
-TEST(other_keys_do_not_end_the_wait)
+TEST(long_poll_of_a_prefix_is_not_woken_by_writes_to_other_keys)
 {
 	struct rest *rest = *state;
 	struct writer writer = {.port = rest->server->port};

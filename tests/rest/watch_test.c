@@ -95,7 +95,7 @@ TEST(event_stream_resumes_from_last_event_id)
 }
 
 /* A browser gets long values by another request. Lines have them whole, in parts if the log has. */
-TEST(long_value_is_left_out_of_events_only)
+TEST(long_value_is_omitted_from_sse_events_but_sent_in_ndjson)
 {
 	enum { LONG = 65537, LARGE = 3 << 20 };
 	struct rest *rest = *state;
@@ -144,7 +144,7 @@ static void wait_for_slot(struct rest *rest)
 }
 
 /* EventSource gives up for good if it gets any other status than 200. */
-TEST(watcher_over_the_limit_gets_503_but_a_browser_gets_200)
+TEST(watcher_over_the_limit_gets_503_but_an_sse_client_gets_200)
 {
 	static const char *const options[] = {"--watchers-max", "1", NULL};
 	struct rest *rest = rest_start(options);
@@ -190,7 +190,7 @@ TEST(shutdown_ends_streams_cleanly)
 
 /* Data that the client does not read stays in the socket buffers. The server holds at most one
  * chunk. */
-TEST(client_that_reads_nothing_is_cut_off)
+TEST(watcher_that_reads_nothing_is_disconnected_and_frees_its_slot)
 {
 	enum { SIZE = 256 * 1024, VALUES = 64 };
 	static const char *const options[] = {

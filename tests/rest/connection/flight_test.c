@@ -139,7 +139,7 @@ static void finish_all(const int fds[CHUNKS])
 		finish(fds[i]);
 }
 
-TEST(in_flight_byte_limit_is_exact)
+TEST(body_that_fits_the_memory_budget_is_stored_and_a_byte_more_gets_503)
 {
 	struct rest *rest = *state;
 	int fds[CHUNKS];

@@ -250,7 +250,7 @@ TEST(put_at_all_header_limits_succeeds)
 }
 
 /* A target of any form and length up to the limit, beside all else at its limit. */
-TEST(long_authority_is_answered_or_refused)
+TEST(put_with_an_ever_longer_url_host_succeeds_until_it_gets_414_or_431)
 {
 	struct shape shape = {.method = "PUT",
 			      .key_bytes = KEY_MAX,
@@ -264,14 +264,14 @@ TEST(long_authority_is_answered_or_refused)
 	grow(*state, &shape, &shape.authority, 414);
 }
 
-TEST(empty_parameters_are_answered_or_refused)
+TEST(put_with_ever_more_empty_parameters_succeeds_until_it_gets_414)
 {
 	struct shape shape = {.method = "PUT", .key_bytes = KEY_MAX};
 
 	grow(*state, &shape, &shape.ampersands, 414);
 }
 
-TEST(white_space_is_answered_or_refused)
+TEST(put_with_ever_more_header_whitespace_succeeds_until_it_gets_431)
 {
 	struct shape shape = {.method = "PUT", .key_bytes = KEY_MAX};
 
@@ -282,7 +282,7 @@ TEST(white_space_is_answered_or_refused)
 	grow(*state, &shape, &shape.spaces, 431);
 }
 
-TEST(cookies_are_answered_or_refused)
+TEST(put_with_ever_larger_cookies_succeeds_until_it_gets_431)
 {
 	struct shape shape = {.method = "PUT", .key_bytes = KEY_MAX, .is_encoded = true};
 
@@ -291,7 +291,7 @@ TEST(cookies_are_answered_or_refused)
 	grow(*state, &shape, &shape.cookie_bytes, 431);
 }
 
-TEST(trailers_are_answered_or_refused)
+TEST(put_with_ever_larger_trailers_succeeds_until_it_gets_431)
 {
 	struct shape shape = {.method = "PUT", .key_bytes = KEY_MAX};
 

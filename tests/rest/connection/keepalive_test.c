@@ -10,7 +10,7 @@
 
 GROUP(rest_setup, rest_teardown);
 
-TEST(connection_is_used_again)
+TEST(connection_stays_open_after_successful_and_error_responses)
 {
 	static const struct {
 		const char *method;

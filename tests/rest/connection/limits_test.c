@@ -268,7 +268,7 @@ static void expect_answers(const char *const *options, size_t key_bytes, unsigne
 	rest_end(rest);
 }
 
-TEST(heads_at_all_limits_are_answered)
+TEST(request_at_the_key_and_header_limits_gets_a_response)
 {
 	static const char *const long_keys[] = {"--max-key-bytes", "4KiB", NULL};
 	static const char *const all[] = {"--max-key-bytes",

@@ -245,7 +245,7 @@ static const struct oddity oddities[] = {
 };
 
 /* What one version of the library takes, as RFC 9112 lets it, another refuses. */
-TEST(syntax_on_which_library_versions_differ_is_stored_exactly_or_refused)
+TEST(borderline_http_syntax_stores_the_exact_value_or_is_refused)
 {
 	static const struct probe probes[] = {
 		CLEAR("a chunk extension", 201,
@@ -260,13 +260,13 @@ TEST(syntax_on_which_library_versions_differ_is_stored_exactly_or_refused)
 		probe_taken_or_refused(*state, &probes[i], "/keys/probe", "a");
 }
 
-TEST(bad_lines_are_refused)
+TEST(malformed_request_lines_are_refused)
 {
 	for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++)
 		probe_refused(*state, &lines[i]);
 }
 
-TEST(bad_fields_are_refused)
+TEST(malformed_header_fields_are_refused)
 {
 	for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++)
 		probe_refused(*state, &fields[i]);
@@ -298,7 +298,7 @@ static void expect_refused(struct rest *rest, int status, const char *start, con
 }
 
 /* Longer than what the library can hold, so that it is it that answers. */
-TEST(endless_parts_are_refused)
+TEST(endless_method_target_version_headers_or_trailers_are_refused)
 {
 	struct rest *rest = *state;
 
@@ -340,7 +340,7 @@ static int send_in_fragments(struct rest *rest, size_t size, size_t fragment)
 }
 
 /* What lies where must not depend on how it came in. */
-TEST(head_may_come_in_fragments)
+TEST(request_headers_are_parsed_the_same_at_any_tcp_fragment_size)
 {
 	static const size_t fragments[] = {1, 2, 3, 7, 100, 1000, 4096};
 

@@ -117,7 +117,7 @@ TEST(folded_header_does_not_corrupt_the_stored_value)
 }
 
 /* Neither a length nor a coding may be lost in a fold: the body would be the next request. */
-TEST(folded_framing_smuggles_nothing)
+TEST(folded_content_length_or_transfer_encoding_cannot_smuggle_a_request)
 {
 	static const char *const fields[] = {"Content-Length:\r\n 57", "Content-Length: 5\r\n 7",
 					     "Transfer-Encoding:\r\n chunked"};
@@ -142,7 +142,7 @@ TEST(folded_framing_smuggles_nothing)
 	}
 }
 
-TEST(smuggled_request_is_not_served)
+TEST(content_length_with_chunked_encoding_cannot_smuggle_a_request)
 {
 	static const char bytes[] =
 		"PUT /keys/outer HTTP/1.1\r\nHost: h\r\nContent-Length: 60\r\n"

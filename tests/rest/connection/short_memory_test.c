@@ -190,7 +190,7 @@ TEST(point_in_time_read_of_a_long_value_keeps_its_content_type)
 	ary_buf_release(&text);
 }
 
-TEST(a_line_of_4_mib_fits)
+TEST(posted_change_line_of_4_mib_is_accepted_and_of_8_mib_gets_503)
 {
 	struct rest *rest = *state;
 
@@ -220,7 +220,7 @@ TEST(the_youngest_of_many_stalled_clients_is_reset)
 		ary_net_reset(fds[i]);
 }
 
-TEST(a_transaction_whose_lines_exceed_the_budget_is_refused)
+TEST(transaction_whose_log_records_exceed_the_memory_budget_gets_503)
 {
 	for (int count = 20; count <= 40; count += 20) {
 		struct ary_buf text = {0};
@@ -238,7 +238,7 @@ TEST(a_transaction_whose_lines_exceed_the_budget_is_refused)
 	}
 }
 
-TEST(a_change_cannot_build_a_large_tree)
+TEST(posted_change_whose_parsed_json_needs_too_much_memory_gets_503)
 {
 	for (size_t count = 1000; count <= 100000; count *= 100) {
 		struct ary_buf text = {0};

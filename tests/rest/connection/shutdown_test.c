@@ -135,7 +135,7 @@ static void expect_reply(int fd, int status)
 }
 
 /* The uploads arrive in fragments: a short value, a long one, one of unknown length, and lines. */
-TEST(uploads_that_are_arriving_are_stored)
+TEST(uploads_in_progress_complete_during_a_graceful_shutdown)
 {
 	static char chunk[CHUNK_BYTES];
 	static const char line[] = "{\"cmd\":\"Set\",\"key\":\"line\",\"value\":\"v\"}\n";
@@ -174,7 +174,7 @@ TEST(uploads_that_are_arriving_are_stored)
 }
 
 /* It is told so, and nothing of it is stored. */
-TEST(upload_that_takes_too_long_is_refused)
+TEST(upload_stalled_at_shutdown_gets_503_and_is_not_stored)
 {
 	static const char *const options[] = {"--shutdown-timeout-ms", "300", NULL};
 	struct rest *rest = rest_start(options);
@@ -192,7 +192,7 @@ TEST(upload_that_takes_too_long_is_refused)
 }
 
 /* The server's last read may have bytes, and no EOF. */
-TEST(uploads_that_go_on_beyond_the_timeout_are_refused)
+TEST(uploads_still_sending_at_the_shutdown_timeout_get_503)
 {
 	enum { UPLOADS = 4 };
 	static char empty_lines[CHUNK_BYTES];
@@ -213,7 +213,7 @@ TEST(uploads_that_go_on_beyond_the_timeout_are_refused)
 }
 
 /* The refusal waits for the end of the body, which does not come before the stop. */
-TEST(body_that_is_being_discarded_gets_its_refusal)
+TEST(invalid_request_with_an_unfinished_body_gets_its_400_at_shutdown)
 {
 	static const char *const options[] = {"--threads", "1", NULL};
 	static const char *const requests[] = {

@@ -79,7 +79,7 @@ TEST(silent_connection_is_closed)
 	expect_cut_off(open_with(rest, "GET /li"), NULL);
 }
 
-TEST(dripping_head_is_cut_off)
+TEST(client_that_trickles_headers_is_disconnected)
 {
 	struct rest *rest = *state;
 
@@ -87,7 +87,7 @@ TEST(dripping_head_is_cut_off)
 	expect_status(rest, "/livez", 200);
 }
 
-TEST(dripping_body_is_cut_off)
+TEST(client_that_trickles_a_body_is_disconnected_and_stores_nothing)
 {
 	struct rest *rest = *state;
 
@@ -136,7 +136,7 @@ TEST(large_transaction_gets_a_longer_body_timeout)
 }
 
 /* However fast it comes, it does not end. */
-TEST(endless_head_and_chunk_line_are_cut_off)
+TEST(endlessly_trickled_request_line_chunk_size_or_trailer_is_disconnected)
 {
 	struct rest *rest = *state;
 

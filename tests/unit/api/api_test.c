@@ -33,7 +33,7 @@ static void expect_refused(struct api_fixture *fixture, struct api_request *requ
 	api_request_release(request);
 }
 
-TEST(target_limit_is_exact)
+TEST(url_at_the_length_limit_is_accepted_and_one_byte_more_gets_414)
 {
 	struct api_request request;
 	char target[TEXT_BYTES];
@@ -46,7 +46,7 @@ TEST(target_limit_is_exact)
 	expect_refused(*state, &request, 414, "target-too-long");
 }
 
-TEST(key_limit_counts_decoded_bytes)
+TEST(key_length_limit_counts_percent_decoded_bytes)
 {
 	struct api_request request;
 	char target[TEXT_BYTES] = "/keys/";
@@ -63,7 +63,7 @@ TEST(key_limit_counts_decoded_bytes)
 	expect_refused(*state, &request, 414, "key-too-long");
 }
 
-TEST(header_limit_is_exact)
+TEST(headers_at_the_size_limit_are_accepted_and_one_byte_more_gets_431)
 {
 	struct api_request request;
 	char value[TEXT_BYTES];
@@ -80,7 +80,7 @@ TEST(header_limit_is_exact)
 	expect_refused(*state, &request, 431, "headers-too-large");
 }
 
-TEST(announced_value_limit_is_exact)
+TEST(put_with_a_content_length_one_byte_over_the_value_limit_gets_413)
 {
 	struct api_request request;
 	char value[TEXT_BYTES];
@@ -93,7 +93,7 @@ TEST(announced_value_limit_is_exact)
 	expect_refused(*state, &request, 413, "value-too-large");
 }
 
-TEST(chunked_value_limit_is_exact)
+TEST(chunked_put_one_byte_over_the_value_limit_gets_413)
 {
 	char value[TEXT_BYTES];
 
@@ -113,7 +113,7 @@ TEST(chunked_value_limit_is_exact)
 	}
 }
 
-TEST(huge_length_is_refused)
+TEST(put_with_the_largest_content_length_gets_413)
 {
 	struct api_request request;
 
@@ -156,7 +156,7 @@ TEST(unexpected_body_gets_400)
 	}
 }
 
-TEST(empty_body_counts_as_no_body)
+TEST(empty_body_is_accepted_by_routes_that_take_no_body)
 {
 	for (size_t i = 0; i < BODYLESS; i++) {
 		for (int chunked = 0; chunked < 2; chunked++) {

@@ -50,7 +50,7 @@ static void expect_body_has(struct api_fixture *fixture, const char *target, uns
 	api_request_release(&request);
 }
 
-TEST(failed_sync_is_an_unknown_outcome_and_ends_writing)
+TEST(failed_fsync_gets_500_outcome_unknown_and_makes_the_store_read_only)
 {
 	struct api_fixture *fixture = *state;
 	struct api_request request;

@@ -189,7 +189,7 @@ static unsigned long run_out_everywhere(const struct row *row, bool forever)
 	return nth - 1;
 }
 
-TEST(request_without_memory_is_answered_503_or_whole)
+TEST(request_gets_503_or_a_complete_response_at_any_failed_allocation)
 {
 	unsigned long failed = 0;
 

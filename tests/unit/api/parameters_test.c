@@ -53,7 +53,7 @@ static const char *const harmless[] = {
 	"a-name-that-is-longer-than-any-parameter",
 };
 
-TEST(reads_ignore_harmless_names)
+TEST(get_of_a_key_ignores_unknown_parameters_but_writes_and_lists_get_400)
 {
 	for (size_t i = 0; i < sizeof(harmless) / sizeof(harmless[0]); i++) {
 		expect(*state, "GET", harmless[i], 200, "value");
@@ -67,7 +67,7 @@ TEST(reads_ignore_harmless_names)
 		   {"GET", "/changes?v=2", 400, "unknown-parameter", API_PLAIN});
 }
 
-TEST(known_parameters_count_beside_ignored_ones)
+TEST(known_parameters_still_apply_next_to_ignored_unknown_ones)
 {
 	assert_int_equal(api_put(*state, "/keys/a", "newer"), 204);
 	expect(*state, "GET", "v=1&at=2&w=1", 200, "value");
@@ -77,7 +77,7 @@ TEST(known_parameters_count_beside_ignored_ones)
 	expect(*state, "GET", "v=1&history&limt=1", 400, "did you mean limit?");
 }
 
-TEST(typos_are_refused)
+TEST(misspelled_parameter_gets_400_with_a_suggestion)
 {
 	static const char *const of_at[] = {"att=2h", "ta=2h",	    "et=2h",  "AT=2h",
 					    "Att=2h", "v=1&att=2h", "?at=2h", "at+=2h"};
@@ -117,7 +117,7 @@ TEST(parameters_of_other_methods_are_refused)
 	expect(fixture, "PUT", "at=1", 400, "at is a parameter of GET, not of PUT");
 }
 
-TEST(parameters_and_paths_of_other_stores_get_a_hint)
+TEST(etcd_consul_and_redis_style_requests_are_refused_with_a_hint)
 {
 	make_cache(*state);
 	expect(*state, "PUT", "cas=7", 400, "If-Match");
@@ -141,7 +141,7 @@ TEST(parameters_and_paths_of_other_stores_get_a_hint)
 		   {"GET", "/watches", 404, "/keys/watches", API_PLAIN});
 }
 
-TEST(a_cache_ignores_harmless_names_in_a_put)
+TEST(put_in_cache_mode_ignores_unknown_parameters_but_refuses_typos)
 {
 	make_cache(*state);
 	for (size_t i = 0; i < sizeof(harmless) / sizeof(harmless[0]); i++) {

@@ -105,7 +105,7 @@ TEST(skew_is_as_precise_as_the_fastest_round_trip)
 }
 
 /* This node has restarted since it asked, or the peer's reply is nonsense. */
-TEST(impossible_replies_change_nothing)
+TEST(clock_reply_with_impossible_timestamps_is_ignored)
 {
 	struct node *node = *state;
 	uint64_t now_ms = ary_monotonic_ms(&node->sim.env);
@@ -167,7 +167,7 @@ static void begin_with_wrong_peer(struct node *node, int hours)
 }
 
 /* OTHER is silent: dead, cut off, or corrected a moment ago. */
-TEST(an_old_sample_does_not_confirm_a_step)
+TEST(local_clock_step_is_not_confirmed_by_a_peer_sample_from_before_it)
 {
 	struct node *node = *state;
 
@@ -185,7 +185,7 @@ TEST(an_old_sample_does_not_confirm_a_step)
 	assert_int_equal(node->cluster->clocks.wrong, 1);
 }
 
-TEST(an_old_sample_does_not_confirm_the_step_of_a_peer)
+TEST(peer_clock_step_is_not_confirmed_by_another_peers_older_sample)
 {
 	struct node *node = *state;
 
@@ -195,7 +195,7 @@ TEST(an_old_sample_does_not_confirm_the_step_of_a_peer)
 	assert_int_equal(node->cluster->clocks.wrong, 0);
 }
 
-TEST(a_step_waits_for_a_quorum_of_new_samples)
+TEST(local_clock_step_is_adopted_only_after_a_quorum_of_new_samples)
 {
 	struct node *node = *state;
 
@@ -206,7 +206,7 @@ TEST(a_step_waits_for_a_quorum_of_new_samples)
 	assert_int_equal(tick(node, 5), 5);
 }
 
-TEST(the_sample_of_a_former_member_is_dropped)
+TEST(clock_sample_of_a_removed_member_is_discarded)
 {
 	struct node *node = *state;
 

@@ -68,7 +68,7 @@ static int teardown(void **state)
 EACH(setup, teardown);
 
 /* No tick ever finds the write waiting, as on a busy node. */
-TEST(retries_have_a_deadline)
+TEST(membership_change_retried_over_elections_fails_at_its_deadline)
 {
 	for (int elections = 1; elections <= 5; elections++) {
 		assert_int_equal(answers, 0);
@@ -80,7 +80,7 @@ TEST(retries_have_a_deadline)
 	assert_int_equal(change.status, ARY_NOT_LEADER);
 }
 
-TEST(failed_node_queues_no_retry)
+TEST(membership_change_on_a_failed_node_gets_not_leader_without_a_retry)
 {
 	atomic_store(&cluster->is_broken, true);
 	ary_membership_abort_all(&cluster->membership);
@@ -88,7 +88,7 @@ TEST(failed_node_queues_no_retry)
 	assert_int_equal(change.status, ARY_NOT_LEADER);
 }
 
-TEST(a_leader_that_cannot_fence_gets_no_fenced_update)
+TEST(fenced_update_fails_as_unsupported_if_the_leader_is_too_old)
 {
 	struct ary_update update = {.kind = ARY_UPDATE_TOUCH};
 	struct ary_write check = {.op = ARY_WRITE_CHECK};
@@ -158,7 +158,7 @@ static void answer_last(enum ary_channel channel, uint64_t window_bytes)
 	ary_buf_release(&body);
 }
 
-TEST(writes_wait_for_the_window)
+TEST(forwarded_writes_are_held_back_by_the_leaders_flow_control_window)
 {
 	enum { WRITES = 6 };
 	struct ary_write writes[WRITES];
@@ -220,7 +220,7 @@ static void set_leader(uint64_t id)
 	ary_forwards_leader_changed(&cluster->forwards);
 }
 
-TEST(a_write_times_out_only_without_progress)
+TEST(forwarded_write_times_out_only_if_the_leader_makes_no_progress)
 {
 	struct ary_write write = {.op = ARY_WRITE_SET, .done = count_answer};
 	int fd = follow_silent_leader();
@@ -250,7 +250,7 @@ static void refuse_last(void)
 	ary_buf_release(&body);
 }
 
-TEST(a_leader_that_only_refuses_a_write_makes_no_progress)
+TEST(write_that_the_leader_keeps_refusing_times_out_with_not_leader)
 {
 	struct ary_write write = {.op = ARY_WRITE_SET, .done = count_answer};
 	int fd = follow_silent_leader();
@@ -269,7 +269,7 @@ TEST(a_leader_that_only_refuses_a_write_makes_no_progress)
 	leave_silent_leader(fd);
 }
 
-TEST(a_write_waits_for_a_former_leader_that_is_alive)
+TEST(forwarded_write_keeps_waiting_while_the_former_leader_is_alive)
 {
 	struct ary_write write = {.op = ARY_WRITE_SET, .done = count_answer};
 	int fd = follow_silent_leader();
@@ -292,7 +292,7 @@ TEST(a_write_waits_for_a_former_leader_that_is_alive)
 	leave_silent_leader(fd);
 }
 
-TEST(a_write_waits_for_a_lost_leader_while_its_data_arrives)
+TEST(forwarded_write_waits_while_a_lost_leader_without_successor_sends_data)
 {
 	int fd = follow_silent_leader();
 

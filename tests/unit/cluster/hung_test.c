@@ -95,7 +95,7 @@ static void ignore(struct ary_read *read)
 	(void)read;
 }
 
-TEST(reads_on_a_hung_node_time_out)
+TEST(linearizable_read_on_a_hung_node_times_out_with_not_leader)
 {
 	struct ary_read read = {.done = ignore};
 

@@ -5,7 +5,7 @@
 
 #include "lib/test.h"
 
-TEST(a_catch_up_or_a_first_connection_renews_the_timeout)
+TEST(membership_deadline_is_extended_by_voter_catch_up_or_first_connection)
 {
 	static const struct {
 		uint64_t now_ms, last, match_seq, deadline_ms;

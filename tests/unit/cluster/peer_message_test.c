@@ -114,7 +114,7 @@ static uint64_t draw_error(struct sim_random *random)
 	return sim_draw(random, 8) == 0;
 }
 
-TEST(random_entries_must_follow_each_other)
+TEST(append_entries_is_accepted_only_if_its_revisions_are_consecutive)
 {
 	uint64_t first = number_from("ARYAVARTH_SEED", 1);
 	uint64_t jumps = 0;
@@ -167,7 +167,7 @@ static void put_pair(struct ary_buf *body, uint64_t id, uint64_t number)
 }
 
 /* The report has one member, then the stall, then more skipped seqs than a cluster has members. */
-TEST(a_progress_report_has_skipped_seqs_or_none)
+TEST(progress_report_parses_with_or_without_skipped_revision_counts)
 {
 	static const uint64_t skipped_tag = UINT64_MAX - 1;
 	struct ary_buf body = {0};
@@ -192,7 +192,7 @@ TEST(a_progress_report_has_skipped_seqs_or_none)
 	ary_buf_release(&body);
 }
 
-TEST(the_progress_of_a_copy_must_be_whole_and_ends_with_a_hello)
+TEST(snapshot_progress_is_refused_if_truncated_and_is_reset_by_a_hello)
 {
 	struct ary_buf body = {0};
 
@@ -219,7 +219,7 @@ static enum ary_cluster_stall stall_under(uint64_t leader)
 	return state.stall;
 }
 
-TEST(a_new_leader_does_not_inherit_the_full_disk_of_the_old_one)
+TEST(disk_full_stall_of_the_leader_is_cleared_when_the_leader_changes)
 {
 	struct ary_buf body = {0};
 
@@ -244,7 +244,7 @@ static bool accepts_timelines(size_t from, uint64_t term, uint64_t stated, uint6
 	return is_accepted;
 }
 
-TEST(only_whole_timelines_are_kept)
+TEST(truncated_or_oversized_timeline_list_from_a_peer_is_refused)
 {
 	enum { MOST = ARY_TIMELINES_REPLICATED_MAX };
 
@@ -255,7 +255,7 @@ TEST(only_whole_timelines_are_kept)
 	assert_int_equal(cluster->divergence.received[PEER].timelines.count, MOST);
 }
 
-TEST(timelines_of_a_lower_term_are_kept_beside_those_of_a_higher_one)
+TEST(timeline_list_is_stored_per_peer_even_if_its_term_is_lower)
 {
 	assert_true(accepts_timelines(PEER, 3, 1, 1));
 	assert_true(accepts_timelines(PEER + 1, 2, 1, 1));

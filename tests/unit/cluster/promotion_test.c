@@ -17,7 +17,7 @@ static bool can_follow(struct ary_promotion_round *round, uint64_t match_seq, ui
 	return ary_promotion_can_follow(round, &view, member, now_ms);
 }
 
-TEST(a_member_that_needs_a_copy_does_not_vote)
+TEST(member_that_needs_a_snapshot_is_not_promoted_to_voter)
 {
 	struct ary_promotion_round round = {.id = 7, .term = 2, .seq = BASE - 1};
 
@@ -26,7 +26,7 @@ TEST(a_member_that_needs_a_copy_does_not_vote)
 	assert_true(can_follow(&round, BASE, BASE, 0));
 }
 
-TEST(a_slow_member_votes_after_a_round_in_time)
+TEST(member_is_promoted_only_after_a_catch_up_round_within_the_time_limit)
 {
 	struct ary_promotion_round round = {0};
 
@@ -37,13 +37,13 @@ TEST(a_slow_member_votes_after_a_round_in_time)
 	assert_true(can_follow(&round, 25, 26, LATE_MS + 2));
 }
 
-TEST(a_round_of_another_member_or_term_does_not_count)
+TEST(catch_up_round_of_another_member_or_term_does_not_allow_promotion)
 {
 	assert_false(can_follow(&(struct ary_promotion_round){.id = 8, .term = 2}, 10, 20, 0));
 	assert_false(can_follow(&(struct ary_promotion_round){.id = 7, .term = 1}, 10, 20, 0));
 }
 
-TEST(a_member_that_lacks_a_jump_does_not_vote)
+TEST(member_that_lacks_a_revision_jump_is_not_promoted_to_voter)
 {
 	struct ary_promotion_round round = {0};
 

@@ -70,7 +70,7 @@ static void note_done(struct ary_read *read)
 	*(bool *)read->context = true;
 }
 
-TEST(confirmation_of_a_former_member_does_not_count)
+TEST(ack_of_a_removed_member_does_not_count_toward_the_read_quorum)
 {
 	static bool is_done;
 	static struct ary_read read = {.done = note_done, .context = &is_done};

@@ -45,7 +45,7 @@ static int teardown(void **state)
 
 EACH(setup, teardown);
 
-TEST(write_reaches_the_store)
+TEST(proposed_set_is_stored_and_delete_of_a_missing_key_gets_not_found)
 {
 	struct ary_write *set = write_batch_add(batch, "k", "v");
 	ary_replica_propose(replica, set);
@@ -61,7 +61,7 @@ TEST(write_reaches_the_store)
 }
 
 /* The owner of a write may propose it again unchanged. */
-TEST(write_can_be_proposed_again)
+TEST(completed_write_proposed_again_is_applied_with_a_new_revision)
 {
 	struct ary_write *set = write_batch_add(batch, "k", "v");
 	ary_replica_propose(replica, set);
@@ -86,7 +86,7 @@ TEST(invalid_write_completes_with_an_error)
 	assert_int_equal(ary_replica_drain(replica, 1000), ARY_OK);
 }
 
-TEST(write_after_the_gate_closes_fails_with_shutdown)
+TEST(write_proposed_during_shutdown_is_refused_and_not_stored)
 {
 	ary_replica_close_gate(replica);
 	struct ary_write *set = write_batch_add(batch, "k", "v");
@@ -122,7 +122,7 @@ static enum ary_status compact(struct compaction *compaction)
 	return compaction_await(compaction).status;
 }
 
-TEST(compaction_passes_until_the_gate_is_closed)
+TEST(compaction_succeeds_before_shutdown_and_is_refused_afterwards)
 {
 	struct compaction compaction;
 
@@ -147,7 +147,7 @@ static void begin_compaction(struct compaction *compaction, bool full)
 }
 
 /* It may go on for long, and the server has to end. */
-TEST(closing_the_gate_releases_compaction_waiters)
+TEST(shutdown_fails_all_requests_that_wait_for_a_compaction)
 {
 	struct compaction compactions[2];
 

@@ -147,7 +147,7 @@ static bool ping_counts(uint64_t term)
 	return heartbeat(ARY_CHANNEL_CONTROL, term).is_ping;
 }
 
-TEST(pings_count_only_while_data_arrives)
+TEST(leader_pings_are_ignored_once_its_data_channel_has_gone_silent)
 {
 	for (int i = 0; i < 2; i++) {
 		assert_true(ping_counts(TERM));
@@ -159,12 +159,12 @@ TEST(pings_count_only_while_data_arrives)
 	}
 }
 
-TEST(a_ping_before_the_timelines_of_its_term_is_dropped)
+TEST(ping_of_a_new_term_is_dropped_before_the_leader_sends_its_timelines)
 {
 	assert_false(ping_counts(TERM + 1));
 }
 
-TEST(the_control_channel_of_another_node_at_the_address_is_ignored)
+TEST(ping_on_a_control_channel_with_another_node_id_is_ignored)
 {
 	deliver_numbers(ARY_FRAME_HELLO, (uint64_t[]){LEADER_ID + 1}, 1);
 	assert_false(ping_counts(TERM));
@@ -214,7 +214,7 @@ static void receive_entries_for(uint64_t ms)
 	}
 }
 
-TEST(rounds_overlap_and_an_answer_serves_only_earlier_reads)
+TEST(read_index_reply_completes_the_reads_up_to_its_round_and_no_later_ones)
 {
 	struct ary_read reads[3];
 	uint64_t rounds[3];
@@ -246,7 +246,7 @@ TEST(incoming_entries_do_not_replace_read_index_confirmation)
 	assert_int_equal(read.status, ARY_NOT_LEADER);
 }
 
-TEST(a_read_waits_until_entries_stop_coming)
+TEST(read_on_a_lagging_follower_times_out_once_entries_stop_arriving)
 {
 	struct ary_read read;
 
@@ -257,7 +257,7 @@ TEST(a_read_waits_until_entries_stop_coming)
 	assert_int_equal(read.status, ARY_NOT_LEADER);
 }
 
-TEST(a_read_waits_for_entries_for_a_minute_at_most)
+TEST(read_on_a_lagging_follower_fails_after_a_minute_despite_new_entries)
 {
 	struct ary_read read;
 
@@ -283,7 +283,7 @@ static uint64_t lag_ms(void)
 	return state.lag_ms;
 }
 
-TEST(a_lag_outlasts_an_old_goal_until_the_follower_has_caught_up)
+TEST(reported_follower_lag_resets_only_when_it_has_fully_caught_up)
 {
 	store_test_set(&test, "key", "the first seq");
 	report_ahead(1);

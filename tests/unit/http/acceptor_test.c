@@ -88,7 +88,7 @@ static unsigned take_all(struct fixture *fixture, unsigned loop)
 	return count;
 }
 
-TEST(a_listener_reports_a_backlog_until_it_is_empty)
+TEST(listener_reports_the_accept_queue_delay_until_the_queue_is_empty)
 {
 	struct fixture *fixture = *state;
 	struct ary_listener listener;
@@ -112,7 +112,7 @@ TEST(a_listener_reports_a_backlog_until_it_is_empty)
 	ary_poller_release(&poller);
 }
 
-TEST(connections_are_spread_evenly)
+TEST(accepted_connections_are_spread_evenly_over_the_event_loops)
 {
 	struct fixture *fixture = *state;
 
@@ -121,7 +121,7 @@ TEST(connections_are_spread_evenly)
 		assert_int_equal(take_all(fixture, loop), ROOM / LOOPS);
 }
 
-TEST(loop_that_has_the_fewest_gets_the_next_ones)
+TEST(new_connections_go_to_the_least_loaded_event_loop)
 {
 	struct fixture *fixture = *state;
 
@@ -136,7 +136,7 @@ TEST(loop_that_has_the_fewest_gets_the_next_ones)
 }
 
 /* As with a script that calls curl again and again: nobody else need wake up for it. */
-TEST(single_connection_stays_where_it_was_accepted)
+TEST(single_connection_stays_on_the_event_loop_that_accepted_it)
 {
 	struct fixture *fixture = *state;
 
@@ -202,7 +202,7 @@ TEST(loop_is_woken_for_connections_queued_before_its_start)
 	ary_poller_release(&sockets);
 }
 
-TEST(connection_that_no_loop_took_is_closed)
+TEST(destroying_the_acceptor_closes_its_queued_connections)
 {
 	struct fixture *fixture = *state;
 	char byte;

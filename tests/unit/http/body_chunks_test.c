@@ -80,7 +80,7 @@ static enum ary_status take(size_t size, size_t step)
 	return ARY_OK;
 }
 
-TEST(announced_body_comes_in_chunks)
+TEST(body_with_a_content_length_is_buffered_one_chunk_at_a_time)
 {
 	announce(LIMIT);
 	assert_int_equal(ary_body_make_room(&importer), ARY_OK);
@@ -90,7 +90,7 @@ TEST(announced_body_comes_in_chunks)
 	assert_int_equal(ary_budget_used(ary_api_flight_bytes(api)), CHUNK);
 }
 
-TEST(body_of_unknown_length_comes_in_chunks_up_to_the_limit)
+TEST(body_of_unknown_length_is_buffered_by_chunk_and_refused_over_the_limit)
 {
 	struct ary_bytes one_more = {bytes, 1};
 

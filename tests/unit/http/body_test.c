@@ -74,7 +74,7 @@ TEST(failed_allocation_is_not_charged)
 	ary_body_memory_release(&body, &flight);
 }
 
-TEST(reservation_is_charged_at_once)
+TEST(reserving_a_body_buffer_charges_the_memory_budget_once_up_front)
 {
 	struct ary_budget flight;
 	struct ary_buf body = {0};

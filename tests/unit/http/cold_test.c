@@ -193,7 +193,7 @@ static const char *large_value(void)
 
 #define OLD_DATE "If-Unmodified-Since: Thu, 01 Jan 2015 00:00:00 GMT\r\n"
 
-TEST(every_route_reads_on_reader_threads)
+TEST(uncached_values_are_read_on_reader_threads_and_not_on_the_event_loop)
 {
 	const char *large = large_value();
 	const struct {
@@ -240,7 +240,7 @@ TEST(every_route_reads_on_reader_threads)
 	}
 }
 
-TEST(other_routes_do_not_read_on_a_loop)
+TEST(history_count_and_admin_routes_never_read_the_disk_on_the_event_loop)
 {
 	static const char *const requests[] = {
 		"GET /keys?count", "GET /keys/a?history", "GET /changes?at=0s",
@@ -259,7 +259,7 @@ TEST(other_routes_do_not_read_on_a_loop)
 		finish(begin(requests[i], "", ""), 200, "");
 }
 
-TEST(a_value_in_memory_does_not_wait)
+TEST(get_of_a_cached_value_is_served_while_another_waits_for_the_disk)
 {
 	put("PUT /keys/cold", "old");
 	evict();
@@ -300,7 +300,7 @@ static void damage(const char *text)
 	assert_non_null(at);
 }
 
-TEST(damage_is_not_served)
+TEST(corrupt_record_on_disk_gives_500_or_a_truncated_response)
 {
 	char request[64];
 
@@ -412,7 +412,7 @@ TEST(listings_and_feeds_do_not_starve_a_get)
 	}
 }
 
-TEST(a_page_shows_nothing_of_a_batch_during_its_reads)
+TEST(list_page_does_not_see_a_batch_committed_during_its_disk_reads)
 {
 	put("PUT /keys/a", "old-a");
 	put("PUT /keys/b", "old-b");
@@ -426,7 +426,7 @@ TEST(a_page_shows_nothing_of_a_batch_during_its_reads)
 	assert_non_null(strstr(reply, "old-b"));
 }
 
-TEST(a_stop_ends_a_cold_download)
+TEST(shutdown_aborts_a_download_that_waits_for_the_disk)
 {
 	put("PUT /keys/parts", large_value());
 	/* Only the last line, which names the parts, is in memory. */
@@ -455,7 +455,7 @@ TEST(a_half_closed_client_gets_its_value_after_a_long_wait)
 }
 
 /* No further value is read until the loop takes one. At a stop, none is read any more. */
-TEST(uncollected_results_block_further_cold_reads)
+TEST(disk_read_holds_its_slot_until_the_event_loop_collects_the_result)
 {
 	enum { MANY = ARY_READ_SLOTS + 3 };
 	int fds[MANY];
@@ -479,7 +479,7 @@ TEST(uncollected_results_block_further_cold_reads)
 	assert_int_equal(refused, MANY - ARY_READ_SLOTS);
 }
 
-TEST(a_watcher_that_is_behind_delays_no_other)
+TEST(watcher_catching_up_from_disk_does_not_delay_a_live_watcher)
 {
 	put("PUT /keys/a", "old");
 	evict();
@@ -541,7 +541,7 @@ static void await_join(int fd)
 	assert_null(strstr(reply, "Mark"));
 }
 
-TEST(a_watcher_may_join_while_the_live_feed_waits)
+TEST(watcher_that_joins_while_the_feed_waits_for_the_disk_gets_its_changes)
 {
 	char request[80];
 	uint64_t after;
@@ -560,7 +560,7 @@ TEST(a_watcher_may_join_while_the_live_feed_waits)
 
 /* The new watcher skips a value that was replaced after the round of the live feed had begun. So it
  * must not get the Mark of that round. */
-TEST(no_mark_comes_before_the_change_that_replaces_a_skipped_one)
+TEST(new_watcher_gets_an_overwritten_key_before_its_first_progress_mark)
 {
 	uint64_t after;
 	int late = interrupt_live_feed(&after);
@@ -582,7 +582,7 @@ static void end_watchers(void *context)
 	(void)ary_watchers_drain(service.watchers, SERVICE_TIMEOUT_MS);
 }
 
-TEST(a_stop_while_the_live_feed_waits_loses_no_change)
+TEST(shutdown_while_the_feed_waits_for_the_disk_still_sends_the_last_change)
 {
 	struct ary_thread stopper;
 	uint64_t after;

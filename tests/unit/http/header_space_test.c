@@ -40,7 +40,7 @@ static void expect_room_for_writes(const struct ary_server_options *options)
 	assert_true(ary_header_space_fits_write(&call, total - space_taken(options, 6 + 3 * key)));
 }
 
-TEST(heads_at_their_limits_leave_room_for_writes)
+TEST(largest_request_headers_leave_buffer_space_for_a_write_response)
 {
 	static const struct ary_server_options smallest = {
 		.target_bytes_max = 256,
@@ -64,14 +64,14 @@ TEST(heads_at_their_limits_leave_room_for_writes)
 }
 
 /* 4 KiB in the form in which they are stored, in which a name takes 13 bytes less. */
-TEST(heads_at_their_limits_leave_room_for_metadata)
+TEST(largest_request_headers_leave_buffer_space_for_response_metadata)
 {
 	size_t left = ary_header_space_total(&defaults) - space_taken(&defaults, 6 + 3 * 1024);
 
 	assert_true(left >= 2048 + 4096 + 64 * 16);
 }
 
-TEST(default_header_space_fits_the_heap_limit_of_the_library)
+TEST(default_header_buffer_fits_the_heap_limit_of_libmicrohttpd)
 {
 	assert_in_range(ary_header_space_total(&defaults), HEAP_BYTES_MAX - 1024, HEAP_BYTES_MAX);
 }

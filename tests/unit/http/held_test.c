@@ -181,7 +181,7 @@ static int put(struct fixture *fixture, const char *request)
 	return fd;
 }
 
-TEST_TWICE(others_are_served_while_a_write_waits)
+TEST_TWICE(reads_are_served_while_a_write_waits_for_its_commit)
 {
 	struct fixture *fixture = *state;
 	char reply[REPLY_BYTES];
@@ -196,7 +196,7 @@ TEST_TWICE(others_are_served_while_a_write_waits)
 	turn(fixture);
 }
 
-TEST_TWICE(a_write_that_waits_for_long_is_answered)
+TEST_TWICE(put_gets_201_after_a_long_wait_for_its_commit)
 {
 	struct fixture *fixture = *state;
 	char reply[REPLY_BYTES];
@@ -270,7 +270,7 @@ TEST_TWICE(pipelined_reads_complete_while_a_write_waits)
 }
 
 /* What the write says was in the head of its request, whose memory is the next one's. */
-TEST_TWICE(a_write_whose_client_has_gone_is_carried_out)
+TEST_TWICE(put_is_committed_even_if_its_client_disconnects)
 {
 	struct fixture *fixture = *state;
 	int fd = put(fixture, PUT_OF("orphan", "Content-Type: text/orphan\r\n"
@@ -290,7 +290,7 @@ TEST_TWICE(a_write_whose_client_has_gone_is_carried_out)
 }
 
 /* The loop ends no sooner than the answer has come. */
-TEST_TWICE(a_removal_whose_client_has_gone_is_carried_out)
+TEST_TWICE(delete_is_committed_even_if_its_client_disconnects)
 {
 	struct fixture *fixture = *state;
 	int fd = put(fixture, "DELETE /keys/blocker HTTP/1.1\r\nHost: h\r\n\r\n");
@@ -326,7 +326,7 @@ static void await_close(struct fixture *fixture, int fd)
 }
 
 /* Two writers stay, so with a third, more than half of the four slots are in use. */
-TEST_TWICE(writers_that_have_left_yield_their_slots_and_are_bounded)
+TEST_TWICE(disconnected_writers_free_their_connection_slots_up_to_a_limit)
 {
 	struct fixture *fixture = *state;
 	char reply[REPLY_BYTES];
@@ -357,7 +357,7 @@ static void release_and_drain(struct fixture *fixture)
 		turn(fixture);
 }
 
-TEST_TWICE(writers_with_several_steps_yield_their_slots)
+TEST_TWICE(disconnected_uploads_free_their_connection_slots)
 {
 	struct fixture *fixture = *state;
 	const int staying[] = {put(fixture, HALF_UPLOAD LINE LINE), put(fixture, PUT_OF("b", ""))};
@@ -380,7 +380,7 @@ TEST_TWICE(writers_with_several_steps_yield_their_slots)
 }
 
 /* The upload does not half-close: over TCP, its close would be stuck behind its body. */
-TEST_TWICE(no_writer_that_has_left_keeps_a_slot_on_a_hung_disk)
+TEST_TWICE(disconnected_writers_free_connection_slots_on_a_hung_disk)
 {
 	struct fixture *fixture = *state;
 	const int fds[] = {
@@ -410,7 +410,7 @@ static void block_history(struct ary_history_query *query, const atomic_bool *st
 	block(&((struct fixture *)(void *)query)->blocker);
 }
 
-TEST_TWICE(an_undo_that_has_left_yields_its_slot)
+TEST_TWICE(disconnected_undo_request_frees_its_connection_slot)
 {
 	struct fixture *fixture = *state;
 
@@ -434,7 +434,7 @@ static uint64_t count_keys(struct fixture *fixture)
 }
 
 /* It takes two steps. */
-TEST_TWICE(a_removal_of_many_keys_goes_on_without_its_client)
+TEST_TWICE(prefix_delete_completes_after_its_client_disconnects)
 {
 	struct fixture *fixture = *state;
 	char key[8];

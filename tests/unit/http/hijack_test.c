@@ -125,7 +125,7 @@ TEST(hijacked_connection_delivers_the_change_feed)
 }
 
 /* The connection then serves the next request. */
-TEST(lack_of_descriptors_gives_503)
+TEST(change_feed_request_gets_503_when_out_of_file_descriptors)
 {
 	struct rlimit before, none;
 	struct service service;
@@ -152,7 +152,7 @@ TEST(lack_of_descriptors_gives_503)
 }
 
 /* Each try to get memory fails once. The client gets a stream, or an error, or the end. */
-TEST(out_of_memory_leaks_nothing)
+TEST(change_feed_request_leaks_nothing_when_out_of_memory)
 {
 	struct service service;
 	struct client client;

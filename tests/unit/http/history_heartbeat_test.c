@@ -175,7 +175,7 @@ static int teardown(void **state)
 
 EACH(setup, teardown);
 
-TEST(only_a_long_search_sends_heartbeats)
+TEST(history_query_sends_heartbeat_newlines_only_if_it_runs_long)
 {
 	struct client client = ask("GET /changes?undo=1&prefix=5999", "");
 
@@ -189,7 +189,7 @@ TEST(only_a_long_search_sends_heartbeats)
 	assert_true(finish(&client, "\"Mark\""));
 }
 
-TEST(a_queued_stream_sends_heartbeats)
+TEST(history_stream_sends_heartbeats_while_queued_behind_another_query)
 {
 	/* The first undo has two chunks, and the second undo runs between them. */
 	struct client first = begin_slowly("GET /changes?undo=1");
@@ -209,7 +209,7 @@ TEST(a_queued_stream_sends_heartbeats)
 	assert_true(finish(&first, "\"Mark\""));
 }
 
-TEST(a_later_failure_ends_without_a_mark)
+TEST(history_stream_that_fails_midway_ends_without_its_final_mark_line)
 {
 	struct client client = begin_slowly("GET /changes?undo=1");
 
@@ -217,7 +217,7 @@ TEST(a_later_failure_ends_without_a_mark)
 	assert_false(finish(&client, "\"Mark\""));
 }
 
-TEST(the_search_stops_when_the_client_leaves)
+TEST(history_scan_stops_when_its_client_disconnects)
 {
 	struct client client = begin_slowly("GET /changes?undo=1");
 

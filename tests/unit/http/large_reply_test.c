@@ -33,7 +33,7 @@ static void expect(const char *request, const char *text)
 	}
 }
 
-TEST(each_get_reads_the_parts_anew)
+TEST(repeated_gets_of_a_multi_part_value_each_return_the_whole_value)
 {
 	enum { GETS = 4 };
 	const struct service_options options = {.slots = 4,

@@ -18,7 +18,7 @@ static const struct {
 	{"10.9.75", false, true},
 };
 
-TEST(version_decides_whether_the_library_is_tested_and_strict)
+TEST(libmicrohttpd_version_is_classified_as_tested_and_as_strict)
 {
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		struct ary_library library = ary_loop_library_of(rows[i].version);

@@ -95,7 +95,7 @@ static int teardown(void **state)
 
 EACH(setup, teardown);
 
-TEST(each_client_gets_its_own_value)
+TEST(batched_get_responses_give_each_client_its_own_value)
 {
 	for (int i = 0; i < CLIENTS; i++)
 		AWAIT(has_value(i));

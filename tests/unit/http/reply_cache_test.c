@@ -35,7 +35,7 @@ static void keep(struct ary_reply_cache *replies, uint64_t seq, struct MHD_Respo
 	ary_reply_cache_put(replies, &cached);
 }
 
-TEST(an_answer_is_found_by_its_seq)
+TEST(cached_response_is_looked_up_by_the_revision_of_its_value)
 {
 	struct MHD_Response *first = make();
 	struct MHD_Response *second = make();
@@ -70,7 +70,7 @@ TEST(colliding_response_evicts_the_earlier_one)
 	ary_reply_cache_release(&replies);
 }
 
-TEST(a_value_is_admitted_on_its_second_read)
+TEST(response_is_cached_only_on_the_second_read_so_scans_evict_nothing)
 {
 	struct MHD_Response *hot = make();
 	struct ary_reply_cache replies = {0};

@@ -130,7 +130,7 @@ static int teardown(void **state)
 
 EACH(setup, teardown);
 
-TEST(patient_clients_are_served_and_may_half_close)
+TEST(moderate_backlog_sheds_no_reads_even_of_half_closed_clients)
 {
 	for (int round = 0; round <= 5; round++) {
 		ask_all(1080, round == 5);
@@ -138,14 +138,14 @@ TEST(patient_clients_are_served_and_may_half_close)
 	}
 }
 
-TEST(a_pause_sheds_nothing)
+TEST(backlog_after_a_process_stall_sheds_no_reads)
 {
 	pause_ms = 10000;
 	ask_all(1080, true);
 	assert_int_equal(count_shed(), 0);
 }
 
-TEST(clients_that_have_closed_are_shed_first)
+TEST(overload_first_sheds_the_reads_of_half_closed_clients)
 {
 	int counts[2] = {0};
 
@@ -156,7 +156,7 @@ TEST(clients_that_have_closed_are_shed_first)
 	assert_in_range(counts[1], 20, 25);
 }
 
-TEST(an_overload_is_counted_and_ends_with_the_load)
+TEST(shed_reads_are_counted_in_metrics_and_shedding_ends_with_the_overload)
 {
 	char metric[64];
 
@@ -172,7 +172,7 @@ TEST(an_overload_is_counted_and_ends_with_the_load)
 	assert_non_null(strstr(reply, metric));
 }
 
-TEST(a_read_that_lacks_memory_is_counted)
+TEST(read_over_the_memory_budget_is_shed_and_counted_in_metrics)
 {
 	static const char *const reads[] = {LIST, "GET /keys/a", "GET /keys?key=a"};
 	static const uint8_t value[LONG_BYTES];
@@ -194,7 +194,7 @@ TEST(a_read_that_lacks_memory_is_counted)
 	assert_non_null(strstr(reply, "\naryavarth_reads_shed_total 3\n"));
 }
 
-TEST(probes_reports_and_writes_are_not_shed)
+TEST(overload_sheds_key_reads_but_not_probes_metrics_stats_or_writes)
 {
 	static const char *const requests[] = {LIST,	     "GET /keys/a", "GET /keys?key=a",
 					       "GET /livez", "GET /readyz", "GET /metrics",
@@ -231,7 +231,7 @@ static int count_shed_cold(uint64_t work_ms)
 	return count_shed();
 }
 
-TEST(the_read_pool_sheds_too)
+TEST(overloaded_disk_read_pool_sheds_reads)
 {
 	assert_int_equal(count_shed_cold(960), 0);
 	assert_in_range(count_shed_cold(6000), 1, CLIENTS - 30);

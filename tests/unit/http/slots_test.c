@@ -64,7 +64,7 @@ static bool is_closed(int i)
 	return recv(clients[i], &byte, 1, MSG_DONTWAIT) == 0;
 }
 
-TEST(eviction_begins_at_five_seconds)
+TEST(connection_is_evicted_for_a_new_one_only_after_five_idle_seconds)
 {
 	begin();
 	advance(0, 4999);
@@ -79,7 +79,7 @@ TEST(eviction_begins_at_five_seconds)
 	end();
 }
 
-TEST(longest_idle_goes_first_and_busy_stays)
+TEST(eviction_closes_the_longest_idle_connection_and_never_a_busy_one)
 {
 	begin();
 	assert_true(is_served(0));
@@ -96,7 +96,7 @@ TEST(longest_idle_goes_first_and_busy_stays)
 	end();
 }
 
-TEST(evicted_connection_drops_its_request)
+TEST(evicted_connection_cannot_start_another_request)
 {
 	begin();
 	advance(0, 6000);
@@ -106,7 +106,7 @@ TEST(evicted_connection_drops_its_request)
 	end();
 }
 
-TEST(free_slot_evicts_nobody)
+TEST(new_connection_takes_a_free_slot_without_evicting_an_idle_one)
 {
 	begin();
 	advance(0, 6000);
@@ -116,7 +116,7 @@ TEST(free_slot_evicts_nobody)
 	end();
 }
 
-TEST(a_shrunken_cap_evicts_idle_connections_and_leaves_room_for_probes)
+TEST(lower_memory_limit_evicts_idle_connections_and_leaves_room_for_probes)
 {
 	begin();
 	advance(0, 6000);

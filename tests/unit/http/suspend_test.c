@@ -174,7 +174,7 @@ TEST(suspended_request_gets_its_response)
 	answer(fixture);
 }
 
-TEST(held_request_gets_its_response)
+TEST(briefly_waiting_request_gets_its_response_without_being_suspended)
 {
 	struct fixture *fixture = *state;
 
@@ -225,7 +225,7 @@ static void end_connection(struct fixture *fixture)
 	assert_int_equal(fixture->completed, 1);
 }
 
-TEST(held_request_outlives_its_connection)
+TEST(waiting_request_outlives_its_closed_connection_until_it_is_woken)
 {
 	struct fixture *fixture = *state;
 

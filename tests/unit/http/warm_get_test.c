@@ -105,7 +105,7 @@ TEST(a_warm_get_allocates_nothing)
 			assert_int_equal(get(i, values[i]), 0);
 }
 
-TEST(a_range_allocates_only_its_first_counter)
+TEST(repeated_range_get_allocates_nothing)
 {
 	const char *head = "GET /keys/1 HTTP/1.1\r\nRange: bytes=1-3";
 
@@ -113,7 +113,7 @@ TEST(a_range_allocates_only_its_first_counter)
 	assert_int_equal(exchange(head, "", "206", "lai"), 0);
 }
 
-TEST(only_small_buffers_are_kept)
+TEST(read_buffers_are_kept_for_reuse_only_up_to_a_size_limit)
 {
 	for (size_t more = 0; more <= 1; more++) {
 		struct ary_read_buffers buffers = {0};

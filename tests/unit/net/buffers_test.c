@@ -91,7 +91,7 @@ static void close_link(struct link *link)
 	ary_net_close(link->fd);
 }
 
-TEST(a_connection_holds_little_and_keeps_window_scaling)
+TEST(tcp_connection_buffers_at_most_600_kib_and_keeps_window_scaling)
 {
 	struct link link;
 
@@ -108,7 +108,7 @@ static void await_stall(int fd)
 		ary_thread_sleep(10);
 }
 
-TEST(stalled_clients_beyond_their_share_are_reset)
+TEST(stalled_clients_are_reset_when_their_buffers_exceed_the_memory_cap)
 {
 	enum { COUNT = 100 };
 	static char unread[1024 * KIB];

@@ -43,7 +43,7 @@ static void fill(int fd)
 	while (sent == sizeof(bytes));
 }
 
-TEST(each_event_is_reported_once)
+TEST(added_socket_reports_edge_triggered_events_once)
 {
 	struct ary_poller sockets;
 	struct ary_poller_event event;

@@ -162,7 +162,7 @@ TEST(encrypted_backlog_of_a_full_socket_is_sent_in_order)
 	gnutls_psk_free_client_credentials(other.credentials);
 }
 
-TEST(another_key_is_refused)
+TEST(handshake_with_a_wrong_pre_shared_key_is_refused)
 {
 	static const struct ary_link_key other_key = {{3, 2, 1}};
 	struct other other = {.fd = -1};
@@ -226,7 +226,7 @@ static void expect_second_keepalive(int fd)
 	assert_in_range(until_second_s * 1000, 1, option_of(fd, TCP_USER_TIMEOUT) - 1);
 }
 
-TEST(an_idle_link_survives_a_lost_packet)
+TEST(tcp_keepalive_of_a_link_allows_a_second_probe_before_the_timeout)
 {
 	int fd = socket(AF_INET, SOCK_STREAM, 0);
 	int same_fd = dup(fd);

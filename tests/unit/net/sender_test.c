@@ -88,7 +88,7 @@ TEST(idle_peer_that_acknowledged_everything_does_not_time_out)
 	}
 }
 
-TEST(heartbeats_find_a_peer_that_acknowledges_nothing)
+TEST(send_times_out_if_the_peer_acknowledges_nothing_despite_heartbeats)
 {
 	int heartbeats = 0;
 	ssize_t got;

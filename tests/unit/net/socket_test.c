@@ -16,7 +16,7 @@
 #include "lib/test.h"
 #include "net/socket.h"
 
-TEST(address_forms_are_parsed)
+TEST(port_host_port_and_bracketed_ipv6_addresses_are_parsed)
 {
 	static const struct {
 		const char *text;
@@ -174,7 +174,7 @@ TEST(listen_on_port_0_returns_a_working_port)
 	ary_net_close(fd);
 }
 
-TEST(socket_neither_blocks_nor_is_inherited)
+TEST(listening_socket_is_nonblocking_and_close_on_exec)
 {
 	struct ary_address bound;
 	int fd = listen_on("127.0.0.1", 0, &bound);
@@ -185,7 +185,7 @@ TEST(socket_neither_blocks_nor_is_inherited)
 	ary_net_close(fd);
 }
 
-TEST(name_is_bound_to_a_numeric_address)
+TEST(listen_on_localhost_reports_a_numeric_loopback_address)
 {
 	struct ary_address bound = {0};
 	int fd = listen_on("localhost", 0, &bound);
@@ -245,7 +245,7 @@ TEST(wildcard_listener_accepts_ipv4_and_ipv6)
 	ary_net_close(fd);
 }
 
-TEST(taken_port_is_refused_by_name)
+TEST(listen_on_a_port_in_use_fails_with_the_address_in_the_error)
 {
 	struct ary_address bound;
 	struct ary_address unused = {.host = "untouched"};

@@ -60,7 +60,7 @@ TEST(wake_ends_the_wait_of_another_thread)
 	ary_poller_release(&sockets);
 }
 
-TEST(giving_a_wake_keeps_errno)
+TEST(wake_signal_preserves_errno)
 {
 	struct ary_poller sockets = begin();
 	const uint64_t nearly_full = UINT64_MAX - 1;

@@ -52,7 +52,7 @@ TEST(line_has_the_id_method_target_and_status)
 	       "id=x who=- method=GET target=\"/keys/a\" status=200");
 }
 
-TEST(possible_secrets_are_not_logged)
+TEST(unknown_parameters_methods_and_url_passwords_are_not_logged)
 {
 	expect(*state, "GET", "/keys?prefix=a&token=secret", "x",
 	       "id=x who=- method=GET target=\"/keys?prefix=a\" status=400");
@@ -64,13 +64,13 @@ TEST(possible_secrets_are_not_logged)
 	       "id=x who=- method=other target=\"/stats\" status=501");
 }
 
-TEST(no_byte_breaks_the_line)
+TEST(quotes_backslashes_and_non_ascii_in_a_target_are_logged_escaped)
 {
 	expect(*state, "GET", "/keys/\"\\\xc3\xa4", "x",
 	       "id=x who=- method=GET target=\"/keys/\\x22\\x5c\\xc3\\xa4\" status=404");
 }
 
-TEST(line_names_the_caller)
+TEST(log_line_has_the_name_of_the_callers_token)
 {
 	const struct ary_outcome outcome = {.status = 200, .bytes = ARY_BODY_SIZE_UNKNOWN};
 	struct ary_access_log log = {0};
@@ -90,7 +90,7 @@ TEST(line_names_the_caller)
 }
 
 /* However long the targets are, the lines fit, and a full log is written before the next line. */
-TEST(long_targets_are_cut)
+TEST(long_target_is_truncated_to_keep_the_log_line_within_1024_bytes)
 {
 	const struct ary_outcome outcome = {.status = 200,
 					    .bytes = UINT64_MAX - 1,

@@ -123,7 +123,7 @@ TEST(async_compaction_gets_202_with_a_location)
 	json_decref(root);
 }
 
-TEST(a_compaction_can_be_asked_about_by_its_number)
+TEST(get_compact_reports_a_run_by_number_and_404_for_an_unknown_one)
 {
 	struct api_request request;
 	json_t *root;

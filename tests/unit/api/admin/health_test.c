@@ -22,7 +22,7 @@ static void expect(struct api_fixture *fixture, const char *target, unsigned sta
 	api_request_release(&request);
 }
 
-TEST(live_is_ok_in_every_phase)
+TEST(livez_is_200_while_starting_serving_and_stopping)
 {
 	struct api_fixture fixture;
 
@@ -55,7 +55,7 @@ TEST(readyz_reports_replay_progress)
 	api_fixture_destroy(&fixture);
 }
 
-TEST(ready_lists_its_checks_when_asked)
+TEST(readyz_lists_its_checks_only_with_the_verbose_parameter)
 {
 	static const char all[] = "[+]replay ok\n[+]log ok\n[+]disk ok\n[+]drain ok\nok\n";
 	struct api_fixture fixture;
@@ -68,7 +68,7 @@ TEST(ready_lists_its_checks_when_asked)
 	api_fixture_destroy(&fixture);
 }
 
-TEST(ready_for_reads_only_while_the_store_is_served)
+TEST(readyz_for_reads_is_503_during_replay_and_shutdown)
 {
 	struct api_fixture fixture;
 

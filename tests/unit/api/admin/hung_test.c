@@ -24,7 +24,7 @@ static const struct {
 	{"POST", "/compact", NULL, NULL},
 };
 
-TEST(writes_are_refused_and_reads_go_on)
+TEST(hung_disk_gives_writes_503_while_reads_succeed)
 {
 	static const char *const reads[] = {"/keys/a",	     "/keys",  "/livez",
 					    "/readyz?reads", "/stats", "/metrics"};

@@ -76,7 +76,7 @@ static unsigned long long number(const char *text, const char *name)
 	return strtoull(at + strlen(name), NULL, 10);
 }
 
-TEST(each_sync_is_measured)
+TEST(sync_duration_histogram_counts_every_fsync)
 {
 	char *text;
 
@@ -169,7 +169,7 @@ TEST_WITH(metrics_are_served_during_startup_and_shutdown, NULL, NULL)
 	api_fixture_destroy(&fixture);
 }
 
-TEST(process_metrics_are_plausible)
+TEST(process_metrics_report_memory_open_files_and_cpu_time)
 {
 	const char *cpu = "\nprocess_cpu_seconds_total ";
 	double before = (double)clock() / CLOCKS_PER_SEC;

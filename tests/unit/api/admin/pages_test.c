@@ -32,7 +32,7 @@ static bool body_has(const struct api_request *request, const char *text)
 	return false;
 }
 
-TEST(curl_gets_text)
+TEST(root_page_is_plain_text_usage_for_a_non_browser)
 {
 	struct api_request request;
 
@@ -61,7 +61,7 @@ static void expect_page(const struct api_request *request)
 	assert_false(body_has(request, "style="));
 }
 
-TEST(browser_gets_html_that_loads_only_its_stylesheet)
+TEST(root_page_for_a_browser_is_html_without_scripts)
 {
 	struct api_request request;
 
@@ -126,7 +126,7 @@ static void expect_own_script(struct api_fixture *fixture, const char *target, c
 	api_request_release(&request);
 }
 
-TEST(pages_run_only_their_own_script)
+TEST(csp_of_the_console_and_docs_allows_only_their_own_script)
 {
 	expect_own_script(*state, "/browse", "; style-src 'sha256-");
 	expect_own_script(*state, "/docs", "; style-src 'self'; ");
@@ -203,7 +203,7 @@ TEST(any_origin_may_import_the_javascript_module)
 	api_request_release(&request);
 }
 
-TEST(html_and_text_have_different_etags)
+TEST(html_and_text_forms_of_the_root_page_have_different_etags)
 {
 	struct api_request text, page;
 
@@ -214,7 +214,7 @@ TEST(html_and_text_have_different_etags)
 	api_request_release(&page);
 }
 
-TEST(a_problem_is_text_or_a_page_or_json)
+TEST(error_type_page_is_text_html_or_json_by_the_accept_header)
 {
 	struct api_request request;
 
@@ -246,7 +246,7 @@ static void expect_every_problem(const struct api_request *request)
 	assert_string_equal(api_request_field(request, "Vary"), "Accept");
 }
 
-TEST(all_problems_are_listed_in_each_form)
+TEST(get_problems_lists_every_error_type_as_text_html_and_json)
 {
 	static const char *const accepts[] = {NULL, "text/html", "application/json"};
 

@@ -39,7 +39,7 @@ static enum ary_status read_cluster(struct ary_bytes body, struct ary_cluster_st
 	return status;
 }
 
-TEST(every_problem_maps_to_a_client_error_status)
+TEST(every_problem_type_maps_back_to_an_internal_error_code)
 {
 	static const enum ary_status statuses[] = {
 		ARY_NOT_FOUND, ARY_INVALID,   ARY_TOO_LARGE, ARY_CONFLICT,
@@ -93,7 +93,7 @@ static void expect_same_report(const struct ary_compaction_report *a,
 	assert_int_equal(a->duration_ms, b->duration_ms);
 }
 
-TEST(a_report_is_read_as_it_was_written)
+TEST(compaction_report_round_trips_through_json)
 {
 	struct ary_compaction_report written;
 	struct ary_compaction_report read;
@@ -170,7 +170,7 @@ static void expect_same_stats(const struct ary_stats *a, const struct ary_stats 
 	assert_int_equal(a->disk_full, b->disk_full);
 }
 
-TEST(stats_are_read_as_they_were_written)
+TEST(store_stats_round_trip_through_json)
 {
 	struct ary_write over = {.op = ARY_WRITE_SET,
 				 .key = ary_bytes_of("over"),
@@ -259,7 +259,7 @@ static void expect_page(struct ary_bytes body, unsigned wanted, enum ary_status 
 	ary_buf_release(&token);
 }
 
-TEST(a_page_is_read_as_it_was_written)
+TEST(list_page_parser_returns_the_keys_and_the_next_page_token)
 {
 	static const uint8_t keys[] = "a|b\"/|\xff\0|";
 	struct api_fixture fixture;
@@ -308,7 +308,7 @@ TEST(malformed_list_page_is_refused)
 		    NULL);
 }
 
-TEST(a_node_that_was_just_removed_is_not_joining)
+TEST(cluster_report_gives_a_removed_node_the_role_removed_not_joining)
 {
 	static const char expected[] = "\"address\":\"b:1\",\"role\":\"removed\"";
 	const struct ary_cluster_state written = {
@@ -326,7 +326,7 @@ TEST(a_node_that_was_just_removed_is_not_joining)
 	ary_response_release(&response);
 }
 
-TEST(a_cluster_is_read_as_it_was_written)
+TEST(cluster_report_round_trips_through_json)
 {
 	const struct ary_cluster_state written = {
 		.self = 1,

@@ -68,7 +68,7 @@ static void expect_total(struct api_fixture *fixture, uint64_t uptime_ms, const 
 	"{\"reads\":" #reads ",\"writes\":" #writes ",\"errors\":" #errors ",\"p50_us\":" #p50 \
 	",\"p99_us\":" #p99 "}"
 
-TEST(only_requests_for_keys_count_each_as_one_kind)
+TEST(traffic_counts_only_data_requests_as_reads_writes_or_errors)
 {
 	struct api_fixture *fixture = *state;
 	struct ary_traffic *ring = ary_traffic_add_thread(fixture->api);
@@ -86,7 +86,7 @@ TEST(only_requests_for_keys_count_each_as_one_kind)
 	expect_total(fixture, 0, TOTAL(7, 24, 32, null, null));
 }
 
-TEST(steps_sum_all_threads_and_end_after_five_minutes)
+TEST(traffic_buckets_sum_all_threads_and_expire_after_five_minutes)
 {
 	struct api_fixture *fixture = *state;
 	struct ary_traffic *one = ary_traffic_add_thread(fixture->api);
@@ -106,7 +106,7 @@ TEST(steps_sum_all_threads_and_end_after_five_minutes)
 	expect_total(fixture, 305000, TOTAL(0, 0, 0, null, null));
 }
 
-TEST(a_slot_that_is_used_again_starts_empty)
+TEST(reused_ring_buffer_slot_drops_its_old_traffic_counts)
 {
 	struct api_fixture *fixture = *state;
 	struct ary_traffic *busy = ary_traffic_add_thread(fixture->api);
@@ -118,7 +118,7 @@ TEST(a_slot_that_is_used_again_starts_empty)
 	expect_total(fixture, 745000, TOTAL(60, 0, 0, 75, 100));
 }
 
-TEST(quantiles_are_interpolated_and_end_at_the_last_bound)
+TEST(latency_quantiles_are_interpolated_and_capped_at_the_last_bucket)
 {
 	struct api_fixture *fixture = *state;
 	struct ary_traffic *ring = ary_traffic_add_thread(fixture->api);
@@ -130,7 +130,7 @@ TEST(quantiles_are_interpolated_and_end_at_the_last_bound)
 	expect_total(fixture, 0, TOTAL(300, 0, 0, 10000000, 10000000));
 }
 
-TEST(stats_have_the_traffic_only_on_request)
+TEST(stats_include_traffic_only_with_the_traffic_parameter)
 {
 	static const char *const targets[] = {"/stats?traffic", "/stats?traffic=0", "/stats"};
 

@@ -456,7 +456,7 @@ TEST_WITH(cross_origin_post_with_basic_auth_gets_403, NULL, NULL)
 	api_fixture_destroy(&fixture);
 }
 
-TEST(forbidden_changes_get_401_without_a_token_and_403_with_one)
+TEST(forbidden_post_to_changes_gets_401_without_a_token_and_403_with_one)
 {
 	static const struct line lines[] = {
 		{NULL, ARY_PERMISSION_WRITE, "public/"},

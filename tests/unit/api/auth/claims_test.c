@@ -108,7 +108,7 @@ static void expect_row(const char *options, const struct row *row)
 	ary_grant_unref(grant);
 }
 
-TEST(a_pointer_finds_a_nested_claim)
+TEST(json_pointer_selects_a_nested_jwt_claim_for_a_key_prefix)
 {
 	static const struct row rows[] = {
 		{"/o/id", "'o':{'i':'x','idx':'y','id':'a'}", "a/", ARY_CLAIM_USABLE},
@@ -165,7 +165,7 @@ TEST(unusable_claim_is_reported_with_its_reason)
 	}
 }
 
-TEST(whole_numbers_are_exact)
+TEST(integer_claims_become_key_prefixes_without_rounding)
 {
 	static const struct row rows[] = {
 		{"n", "'n':42", "42/", ARY_CLAIM_USABLE},
@@ -192,7 +192,7 @@ static char *sign_for(const char *subject)
 	return jwt_with(JWT_FAR_EXP ",\"sub\":%s", subject);
 }
 
-TEST(sub_may_be_a_whole_number)
+TEST(integer_sub_is_accepted_only_with_the_numbers_option)
 {
 	struct ary_grant *grant;
 
@@ -204,7 +204,7 @@ TEST(sub_may_be_a_whole_number)
 	assert_int_equal(reason_of(ISSUER "\n", sign_for("7")), ARY_JWT_MALFORMED);
 }
 
-TEST(another_claim_stands_for_aud_only_where_it_is_absent)
+TEST(audience_claim_option_is_used_only_if_the_jwt_has_no_aud)
 {
 	static const struct {
 		const char *options, *members;
@@ -232,7 +232,7 @@ TEST(another_claim_stands_for_aud_only_where_it_is_absent)
 	}
 }
 
-TEST(events_are_refused_only_if_a_name_is_a_uri)
+TEST(jwt_is_refused_only_if_its_events_claim_has_a_uri_as_a_name)
 {
 	static const struct {
 		const char *events;
@@ -260,7 +260,7 @@ TEST(events_are_refused_only_if_a_name_is_a_uri)
 	}
 }
 
-TEST(each_refusal_has_its_reason)
+TEST(jwt_verification_gives_each_kind_of_invalid_token_its_reason_code)
 {
 	static const struct {
 		const char *header, *claims;
@@ -297,7 +297,7 @@ TEST(each_refusal_has_its_reason)
 			 ARY_JWT_SIGNATURE);
 }
 
-TEST(a_user_with_200_groups_in_three_lines_is_cached)
+TEST(jwt_user_with_600_group_prefixes_fits_the_user_cache)
 {
 	struct ary_user_cache *cache = ary_user_cache_create();
 	struct ary_buf groups = {0};
@@ -322,7 +322,7 @@ TEST(a_user_with_200_groups_in_three_lines_is_cached)
 
 /* `move` compares the fingerprints of two shards, which may run different releases. This one was
  * computed by the code of commit 1514c444. */
-TEST(a_file_without_new_options_keeps_its_fingerprint)
+TEST(fingerprint_of_a_token_file_with_an_issuer_matches_a_pinned_hash)
 {
 	static const char lines[] = ISSUER "\napp write jwt users/{sub}/ keys=5 writes=3\n"
 					   "app read jwt teams/{/o/id}/x\nanyone get - public/\n";

@@ -71,7 +71,7 @@ static void expect(const char *configured, const char *origin, const char *allow
 	api_request_release(&request);
 }
 
-TEST(origins_are_allowed_as_configured)
+TEST(allow_origin_header_is_sent_only_to_configured_origins)
 {
 	expect(NULL, APP, NULL, NULL);
 	expect("*", APP, "*", NULL);
@@ -111,7 +111,7 @@ static void expect_post(const char *configured, const char *origin, const char *
 	api_fixture_destroy(&fixture);
 }
 
-TEST(a_post_of_a_foreign_page_is_refused)
+TEST(cross_site_post_gets_403_unless_its_origin_is_allowed)
 {
 	expect_post(NULL, NULL, NULL, 503);
 	expect_post(NULL, APP, NULL, 403);
@@ -225,7 +225,7 @@ TEST(preflight_of_a_foreign_origin_gets_no_cors_headers)
 	api_request_release(&request);
 }
 
-TEST(refused_preflight_allows_nothing)
+TEST(preflight_for_an_unknown_path_gets_404_without_allow_methods)
 {
 	struct api_fixture fixture;
 	struct api_request request;

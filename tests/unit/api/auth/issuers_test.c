@@ -120,7 +120,7 @@ static void expect_rigid(const struct ary_tokens *tokens, char *token)
 	free(token);
 }
 
-TEST(the_key_decides_the_algorithm)
+TEST(jwt_verifies_only_with_a_configured_key_that_matches_its_alg)
 {
 	struct jwt_key *rsa = jwt_key_create(2048), *ec = jwt_key_create(0);
 	struct jwt_key *stranger = jwt_key_create(0);
@@ -192,7 +192,7 @@ TEST(refused_jwt_names_the_failed_check)
 	ary_tokens_destroy(tokens);
 }
 
-TEST(times_and_sizes_are_checked_at_their_edges)
+TEST(jwt_exp_nbf_sub_and_token_size_are_checked_at_their_limits)
 {
 	struct ary_tokens *tokens = parse(LINES, JWT_SECRET_SET);
 	bool has_longest = false;
@@ -223,7 +223,7 @@ TEST(times_and_sizes_are_checked_at_their_edges)
 	ary_tokens_destroy(tokens);
 }
 
-TEST(audiences_tell_issuers_apart)
+TEST(aud_selects_between_two_issuers_with_the_same_iss)
 {
 	struct ary_tokens *tokens = parse(LINES "issuer two " JWT_ISSUER
 						" second f\ntwo write jwt two/{sub}/\n",
@@ -247,7 +247,7 @@ TEST(audiences_tell_issuers_apart)
 
 /* ---- Lines and claims ---- */
 
-TEST(wrong_lines_are_refused)
+TEST(invalid_issuer_and_jwt_lines_are_refused_with_line_number_and_reason)
 {
 	static const char *const rows[][2] = {
 		{"app admin jwt a/", "admin"},
@@ -302,7 +302,7 @@ TEST(wrong_lines_are_refused)
 	}
 }
 
-TEST(a_kid_finds_the_last_of_256_keys_and_a_jwt_without_one_the_32nd)
+TEST(jwt_with_a_kid_searches_256_keys_and_one_without_only_the_first_32)
 {
 	static const size_t positions[] = {32, 33, 256};
 	static const char claims[] = "{" JWT_FROM_APP "," JWT_FAR_EXP ",\"sub\":\"ann\"}";
@@ -326,7 +326,7 @@ TEST(a_kid_finds_the_last_of_256_keys_and_a_jwt_without_one_the_32nd)
 	}
 }
 
-TEST(a_file_has_at_most_32_issuers)
+TEST(token_file_with_more_than_32_issuers_is_refused)
 {
 	struct ary_tokens *tokens;
 	char text[TEXT_BYTES];
@@ -340,7 +340,7 @@ TEST(a_file_has_at_most_32_issuers)
 	assert_int_equal(jwt_parse_tokens(text, JWT_SECRET_SET, &tokens, NULL), ARY_INVALID);
 }
 
-TEST(a_user_gets_the_lines_of_the_issuer_and_of_anyone)
+TEST(jwt_user_gets_the_permissions_of_its_issuer_and_the_anonymous_ones)
 {
 	struct ary_tokens *tokens = parse("anyone write - {sub}/ writes=9\n" USERS
 					  "app write jwt {a%2Fb/c}/x keys=5 writes=3\n"
@@ -413,7 +413,7 @@ static void draw_subject(unsigned *seed, char out[TEXT_BYTES])
 			parts[(size_t)rand_r(seed) % (sizeof(parts) / sizeof(*parts))]);
 }
 
-TEST(different_subjects_never_share_a_key_or_a_name)
+TEST(different_jwt_subjects_never_share_a_key_prefix_or_a_user_name)
 {
 	struct ary_tokens *tokens = parse(LINES, JWT_SECRET_SET);
 	unsigned seed = (unsigned)number_from("ARYAVARTH_SEED", (uint64_t)time(NULL));
@@ -443,7 +443,7 @@ TEST(different_subjects_never_share_a_key_or_a_name)
 
 /* ---- The end of a grant ---- */
 
-TEST(a_grant_ends_at_exp_and_stays_ended)
+TEST(jwt_grant_is_revoked_at_exp_even_if_the_clock_then_goes_back)
 {
 	struct ary_tokens *tokens = parse(LINES, JWT_SECRET_SET);
 	struct ary_grant *grant = admit(tokens, jwt_with("\"sub\":\"a\",\"exp\":%d", NOW_S + 1));
@@ -473,7 +473,7 @@ static bool reload(struct ary_tokens **tokens, const char *text, const char *jwk
 	return is_same;
 }
 
-TEST(a_reload_ends_only_the_grants_that_it_changes)
+TEST(token_reload_revokes_a_jwt_grant_only_if_its_rules_or_key_change)
 {
 	static const struct {
 		const char *text, *jwks;

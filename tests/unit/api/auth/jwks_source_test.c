@@ -49,7 +49,7 @@ static void await(size_t i, int client_fd)
 	ary_jwks_source_await(source, &calls[i]);
 }
 
-TEST(the_65th_request_does_not_wait)
+TEST(at_most_64_requests_wait_for_a_jwks_fetch)
 {
 	assert_false(ary_jwks_source_sleep(source, 0, true));
 	for (size_t i = 0; i <= 64; i++)
@@ -64,7 +64,7 @@ TEST(the_65th_request_does_not_wait)
 		assert_int_equal(calls[i].jwks_wait, ARY_JWKS_WAIT_CANCELLED);
 }
 
-TEST(only_a_fetch_that_began_later_ends_the_wait)
+TEST(request_that_arrives_during_a_jwks_fetch_may_wait_for_the_next_one)
 {
 	struct ary_error failure = {.status = ARY_IO};
 
@@ -82,7 +82,7 @@ TEST(only_a_fetch_that_began_later_ends_the_wait)
 	assert_int_equal(ary_jwks_source_state(source).failure.status, ARY_IO);
 }
 
-TEST(a_client_that_leaves_frees_its_slot)
+TEST(wait_for_a_jwks_fetch_is_cancelled_when_the_client_disconnects)
 {
 	int gone[2], there[2];
 
@@ -102,7 +102,7 @@ TEST(a_client_that_leaves_frees_its_slot)
 	close(there[1]);
 }
 
-TEST(a_proxied_request_waits_three_seconds_and_still_causes_the_fetch)
+TEST(proxied_request_stops_waiting_after_3_s_but_still_triggers_the_fetch)
 {
 	fault_env_hold_clock(faults, true);
 	await(0, 0);

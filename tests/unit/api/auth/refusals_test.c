@@ -76,7 +76,7 @@ static void expect_text(struct api_fixture *fixture, const char *target, const c
 	API_EXPECT(fixture, {"GET", target, 200, text, API_PLAIN});
 }
 
-TEST(requests_count_by_issuer_and_reason)
+TEST(accepted_and_refused_jwts_are_counted_by_issuer_and_reason)
 {
 	send_token(*state, forge(), 1, refused);
 	send_token(*state, jwt_for("ann"), 3, accepted);
@@ -97,7 +97,7 @@ TEST(requests_count_by_issuer_and_reason)
 		    "\"suspect\":5,\"suspect_in_a_row\":5}");
 }
 
-TEST(recheck_keeps_narrowed_permissions_and_is_not_counted)
+TEST(jwt_recheck_after_a_reload_keeps_narrowed_permissions_and_is_not_counted)
 {
 	struct api_fixture *fixture = *state;
 	struct api_request request;
@@ -118,7 +118,7 @@ TEST(recheck_keeps_narrowed_permissions_and_is_not_counted)
 	assert_int_equal(ary_refusals_summarize(fixture->api, APP).total.accepted, 1);
 }
 
-TEST(stats_forget_after_five_minutes_and_metrics_do_not)
+TEST(jwt_refusals_leave_stats_after_five_minutes_but_stay_in_metrics)
 {
 	send_token(*state, forge(), 2, refused);
 	pass_ms(*state, 4 * MINUTE_MS + MINUTE_MS / 2);
@@ -130,7 +130,7 @@ TEST(stats_forget_after_five_minutes_and_metrics_do_not)
 	expect_text(*state, "/metrics", "{issuer=\"app\",reason=\"signature\"} 3\n");
 }
 
-TEST(the_keys_and_the_quotas_of_an_issuer_are_shown)
+TEST(stats_and_metrics_show_the_jwks_key_count_and_quotas_of_an_issuer)
 {
 	expect_text(*state, "/metrics", "\naryavarth_jwks_keys{issuer=\"app\"} 1\n");
 	expect_text(*state, "/metrics", "\naryavarth_jwks_age_seconds{issuer=\"app\"} ");
@@ -142,7 +142,7 @@ TEST(the_keys_and_the_quotas_of_an_issuer_are_shown)
 	expect_text(*state, "/metrics", "\naryavarth_jwks_keys{issuer=\"app\"} 0\n");
 }
 
-TEST(a_user_sees_only_its_own_quota)
+TEST(whoami_shows_a_jwt_user_its_own_quota_and_stats_gets_403)
 {
 	set_tokens(*state, LINES "anyone write - {open}/\n", JWT_SECRET_SET);
 	send_token(
@@ -185,7 +185,7 @@ static void accept_many(void *api)
 		ary_refusals_note_accepted(api, APP);
 }
 
-TEST(threads_that_meet_a_new_issuer_lose_no_count)
+TEST(concurrent_threads_lose_no_accepted_jwt_count_of_a_new_issuer)
 {
 	struct api_fixture *fixture = *state;
 	struct ary_thread threads[THREADS];
@@ -208,7 +208,7 @@ static void flood(void *api)
 		ary_refusals_note(api, ARY_JWT_SIGNATURE, APP, "wrong");
 }
 
-TEST(a_flood_logs_once_a_minute_and_hides_nothing)
+TEST(jwt_refusals_log_once_a_minute_per_issuer_and_reason_with_a_skip_count)
 {
 	struct api_fixture *fixture = *state;
 	struct ary_thread threads[THREADS];

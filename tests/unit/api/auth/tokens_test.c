@@ -83,7 +83,7 @@ TEST(permissions_of_several_lines_are_combined)
 	ary_buf_release(&text);
 }
 
-TEST(lines_end_with_lf_cr_or_both)
+TEST(token_file_accepts_lf_cr_and_crlf_line_breaks)
 {
 	static const char *const ends[] = {"\n", "\r\n", "\r"};
 
@@ -144,7 +144,7 @@ TEST(invalid_lines_are_refused_without_echoing_secrets)
 }
 
 /* Whoever writes the file may not be done, or the disk may be full. */
-TEST(unfinished_line_is_refused)
+TEST(token_line_without_a_final_newline_is_refused)
 {
 	struct ary_buf text = {0};
 	struct ary_tokens *tokens;
@@ -159,7 +159,7 @@ TEST(unfinished_line_is_refused)
 	ary_buf_release(&text);
 }
 
-TEST(many_tokens_are_found)
+TEST(lookup_finds_each_of_1000_tokens_in_a_token_file)
 {
 	struct ary_buf text = {0};
 	struct ary_tokens *tokens;
@@ -180,7 +180,7 @@ TEST(many_tokens_are_found)
 	ary_buf_release(&text);
 }
 
-TEST(only_changed_grants_are_revoked)
+TEST(token_reload_revokes_only_changed_and_removed_tokens)
 {
 	struct ary_buf first = {0}, second = {0};
 	struct ary_tokens *before, *next;

@@ -39,7 +39,7 @@ static size_t count_found(struct ary_user_cache *cache, size_t end)
 	return count;
 }
 
-TEST(only_the_whole_key_of_a_valid_grant_is_found)
+TEST(lookup_misses_on_any_differing_key_byte_and_on_a_revoked_grant)
 {
 	struct ary_user_cache *cache = ary_user_cache_create();
 	struct ary_grant *first = add(cache, 1, 0), *again = add(cache, 1, 0);
@@ -59,7 +59,7 @@ TEST(only_the_whole_key_of_a_valid_grant_is_found)
 	ary_user_cache_destroy(cache);
 }
 
-TEST(ten_thousand_users_fit_and_one_in_use_stays)
+TEST(cache_holds_about_10000_users_and_never_evicts_a_busy_one)
 {
 	struct ary_user_cache *cache = ary_user_cache_create();
 	struct ary_grant *idle = add(cache, 0, 0);
@@ -80,7 +80,7 @@ TEST(ten_thousand_users_fit_and_one_in_use_stays)
 	ary_user_cache_destroy(cache);
 }
 
-TEST(large_grants_stay_within_the_memory)
+TEST(cache_evicts_to_its_byte_limit_and_skips_an_oversized_grant)
 {
 	enum { GRANT_BYTES = ARY_USER_CACHE_BYTES / 100 };
 	struct ary_user_cache *cache = ary_user_cache_create();
@@ -96,7 +96,7 @@ TEST(large_grants_stay_within_the_memory)
 	ary_user_cache_destroy(cache);
 }
 
-TEST(the_cache_shrinks_and_grows_with_its_cap)
+TEST(cache_shrinks_and_grows_with_the_memory_limit)
 {
 	enum { USERS = 1000, BYTES = 2048 };
 	struct ary_user_cache *cache = ary_user_cache_create();

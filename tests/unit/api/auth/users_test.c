@@ -47,7 +47,7 @@ static const char *bearer(char *token, char out[FIELD_BYTES])
 	return out;
 }
 
-TEST(whoami_shows_the_user_also_for_basic)
+TEST(whoami_shows_the_user_of_a_jwt_sent_as_bearer_or_basic_auth)
 {
 	static const char shown[] = "{\"name\":\"app.a~2Eb\",\"sub\":\"a~2Eb\",\"expires\":\"2100-"
 				    "01-01T00:00:00.000Z\",\"stats\":[\"users/a~2Eb/\"]";
@@ -66,7 +66,7 @@ TEST(whoami_shows_the_user_also_for_basic)
 	API_EXPECT(*state, {"GET", "/whoami", 200, shown, AUTH, basic});
 }
 
-TEST(a_token_of_the_file_may_look_like_a_jwt)
+TEST(jwt_listed_in_the_token_file_authenticates_as_a_static_token)
 {
 	char field[FIELD_BYTES];
 	uint8_t digest[ARY_SHA256_BYTES];
@@ -85,7 +85,7 @@ TEST(a_token_of_the_file_may_look_like_a_jwt)
 	ary_buf_release(&text);
 }
 
-TEST(a_cached_token_ends_with_its_grant)
+TEST(cached_jwt_loses_access_after_a_rule_change_key_removal_or_expiry)
 {
 	struct api_fixture *fixture = *state;
 	char field[FIELD_BYTES];
@@ -125,7 +125,7 @@ static struct ary_grant *authenticate(struct api_fixture *fixture, const char *f
 	return grant;
 }
 
-TEST(forged_tokens_and_harmless_reloads_evict_nobody)
+TEST(cached_jwt_survives_forged_tokens_and_a_reload_without_changes)
 {
 	char good[FIELD_BYTES], field[FIELD_BYTES];
 	struct ary_grant *first = authenticate(*state, bearer(jwt_for("ann"), good)), *again;
@@ -177,7 +177,7 @@ static void ask_often(void *context)
 	race->running--;
 }
 
-TEST(threads_verify_while_a_key_comes_and_goes)
+TEST(removed_signing_key_is_refused_at_once_despite_concurrent_verification)
 {
 	struct race race = {.fixture = *state, .running = THREADS};
 	struct jwt_key *key = jwt_key_create(0);

@@ -120,7 +120,7 @@ TEST(failed_precondition_names_its_index_and_key)
 }
 
 /* As it is, in quotes, and as a proxy changes it. */
-TEST(condition_may_be_an_entity_tag)
+TEST(if_seq_in_a_transaction_accepts_an_etag)
 {
 	static const char *const forms[] = {"%", "\\\"%\\\"", "W/\\\"%\\\"", "%-gzip"};
 	struct api_fixture *fixture = *state;
@@ -182,7 +182,7 @@ TEST(invalid_change_is_refused_with_the_reason)
 		expect_refusal(*state, rows[i].body, "bad-change", rows[i].text);
 }
 
-TEST(long_value_is_refused)
+TEST(transaction_with_a_value_over_the_size_limit_is_refused)
 {
 	char body[API_VALUE_BYTES_MAX + 100];
 
@@ -191,7 +191,7 @@ TEST(long_value_is_refused)
 	expect_refusal(*state, body, "value-too-large", "\"index\":0,\"key\":\"a\"");
 }
 
-TEST(empty_array_changes_nothing)
+TEST(empty_transaction_gets_200_with_no_revisions)
 {
 	struct api_request request;
 
@@ -225,7 +225,7 @@ TEST(response_reports_the_effective_durability)
 }
 
 /* Such an array is read in several steps. */
-TEST(limit_of_10000_changes_is_exact)
+TEST(transaction_accepts_10000_changes_and_refuses_10001)
 {
 	struct api_fixture *fixture = *state;
 	struct ary_buf body = {0};
@@ -252,7 +252,7 @@ TEST(limit_of_10000_changes_is_exact)
 }
 
 /* Whether its length is known ahead or not. */
-TEST(long_array_is_refused)
+TEST(transaction_body_one_byte_over_the_size_limit_gets_413)
 {
 	struct api_fixture *fixture = *state;
 	size_t size = (size_t)ary_store_batch_bytes_max(fixture->store);
@@ -279,7 +279,7 @@ TEST(long_array_is_refused)
 }
 
 /* Wherever memory runs out, the response says so, or the changes are made. */
-TEST(lack_of_memory_changes_nothing)
+TEST(transaction_gets_503_and_stores_nothing_when_out_of_memory)
 {
 	struct api_fixture *fixture = *state;
 	struct api_request request;

@@ -96,7 +96,7 @@ TEST(a_plus_in_the_prefix_is_a_space)
 	expect_deleted(fixture, "/keys?prefix=my%2Bdocs%2F", 3);
 }
 
-TEST(removals_are_as_durable_as_was_asked)
+TEST(prefix_delete_reports_the_requested_durability_and_refuses_an_invalid_one)
 {
 	struct api_fixture *fixture = *state;
 	struct api_request request;

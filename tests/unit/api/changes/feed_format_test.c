@@ -36,7 +36,7 @@ static struct ary_record set_of(const char *value)
 				   .value = ary_bytes_of(value)};
 }
 
-TEST(mark_lines_have_valid_checksums)
+TEST(progress_mark_lines_of_the_feed_have_valid_checksums)
 {
 	struct ary_buf text = {0};
 	struct ary_feed_mark mark = {.time_ms = TIME_MS};
@@ -51,7 +51,7 @@ TEST(mark_lines_have_valid_checksums)
 	ary_buf_release(&text);
 }
 
-TEST(events_have_an_id_and_the_line)
+TEST(sse_event_has_the_change_as_data_and_an_id_except_in_mid_batch)
 {
 	struct ary_record record = set_of("v");
 	struct ary_buf line = {0}, event = {0};
@@ -100,7 +100,7 @@ TEST(writer_name_is_included_only_if_permitted)
 	ary_buf_release(&text);
 }
 
-TEST(events_leave_out_long_values)
+TEST(sse_event_omits_a_value_over_the_size_limit)
 {
 	enum { MAX = ARY_CHANGE_EVENT_VALUE_BYTES_MAX };
 	char *value = malloc(MAX + 2);

@@ -15,7 +15,7 @@
 #define NOW_MS UINT64_C(1797345000000)
 #define DAY_MS UINT64_C(86400000)
 
-TEST(points_in_time_are_parsed)
+TEST(revisions_durations_and_timestamps_parse_as_points_in_time)
 {
 	static const struct {
 		const char *text;
@@ -175,7 +175,7 @@ static uint64_t write_span(char text[TEXT_BYTES])
 	return time_ms;
 }
 
-TEST(random_times_are_read_exactly)
+TEST(random_timestamps_and_durations_parse_exactly)
 {
 	seed = (unsigned)number_from("ARYAVARTH_SEED", (uint64_t)time(NULL));
 	print_message("ARYAVARTH_SEED=%u\n", seed);

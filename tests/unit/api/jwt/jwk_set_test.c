@@ -82,7 +82,7 @@ TEST(weak_and_huge_keys_are_skipped)
 	expect_number(OCT, 0, 1, 1025, "32 to 1024 bytes");
 }
 
-TEST(keys_for_other_purposes_are_skipped)
+TEST(jwks_parser_skips_non_signing_unsupported_and_malformed_keys)
 {
 	struct jwt_key *key = jwt_key_create(0);
 	char *point = jwt_key_jwk(key, ",\"d\":\"private members are not read\"");
@@ -132,7 +132,7 @@ static void expect_alg(const struct jwt_key *key, const char *name, bool is_kept
 	free(jwk);
 }
 
-TEST(the_alg_of_a_key_must_fit_its_type)
+TEST(key_is_skipped_if_its_alg_does_not_match_its_key_type)
 {
 	static const char *const names[] = {"RS256",   "RS384", "RS512",    "PS256", "PS384",
 					    "PS512",   "ES256", "ES384",    "ES512", "EdDSA",
@@ -205,7 +205,7 @@ TEST(malformed_set_is_refused_without_echoing_secrets)
 	}
 }
 
-TEST(a_set_has_from_0_to_256_keys)
+TEST(jwks_parser_accepts_0_to_256_keys_and_refuses_257)
 {
 	for (size_t count = 0; count <= 257; count += count == 1 ? 255 : 1) {
 		struct ary_buf text = {0};

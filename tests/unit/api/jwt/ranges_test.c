@@ -51,7 +51,7 @@ static void expect(const char *list, bool is_ordered, const char *short_list, co
 	expect_text(&text, expanded != NULL ? expanded : list);
 }
 
-TEST(neighbours_become_a_range)
+TEST(prefixes_of_consecutive_claim_values_are_shortened_to_an_index_range)
 {
 	expect("", true, "", NULL);
 	expect(",w=t/a-b/,w=t/a/,w=t/c~2Fd/,w=t/e/,w=u/", true, ",w=t/{0-3}/,w=u/", NULL);
@@ -61,7 +61,7 @@ TEST(neighbours_become_a_range)
 	expect(",w=10/x,w=9/y,r=a/y", false, ",w=10/x,w=9/y,r=a/y", NULL);
 }
 
-TEST(only_an_unordered_list_is_rearranged)
+TEST(shortening_reorders_prefixes_only_if_the_list_is_unordered)
 {
 	static const char list[] = ",w=10/x,w=10/y,w=9/x,w=9/y";
 
@@ -78,7 +78,7 @@ static enum ary_status expand(struct ary_bytes list)
 	return status;
 }
 
-TEST(wrong_ranges_are_refused)
+TEST(expand_refuses_malformed_and_out_of_bounds_ranges)
 {
 	static const char *const lists[] = {
 		",{",	 ",{}",	   ",{1}",   ",{1-}",  ",{-1}",
@@ -88,7 +88,7 @@ TEST(wrong_ranges_are_refused)
 		assert_int_equal(expand(ary_bytes_of(lists[i])), ARY_INVALID);
 }
 
-TEST(an_expanded_list_has_limits)
+TEST(expand_refuses_a_list_over_the_item_or_byte_limit)
 {
 	struct ary_buf list = {0};
 
@@ -107,7 +107,7 @@ TEST(an_expanded_list_has_limits)
 }
 
 /* Shards of different releases must number the segments alike. */
-TEST(the_segments_have_a_fixed_order)
+TEST(claim_values_of_a_jwt_are_indexed_in_a_fixed_order)
 {
 	struct ary_ranges none;
 

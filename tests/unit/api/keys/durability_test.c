@@ -122,7 +122,7 @@ TEST(invalid_durability_is_refused_and_changes_nothing)
 	api_fixture_destroy(&fixture);
 }
 
-TEST(two_headers_must_agree)
+TEST(put_with_two_conflicting_durability_headers_gets_400)
 {
 	static const char *const second[] = {"always", "never"};
 	struct api_fixture fixture;

@@ -88,7 +88,7 @@ TEST(form_file_of_any_size_is_stored_as_the_value)
 }
 
 /* The ignored field fills whole chunks, of which nothing is stored. */
-TEST(long_fields_are_ignored)
+TEST(form_upload_stores_the_file_and_ignores_other_fields)
 {
 	struct ary_buf form = make_form(FIELD, 600, "\r\n" FILE_HEAD PNG "\r\n--b--");
 	struct api_request request;
@@ -161,7 +161,7 @@ TEST(form_without_exactly_one_complete_file_stores_nothing)
 	}
 }
 
-TEST(changes_in_a_form_are_refused)
+TEST(multipart_form_posted_to_changes_gets_415)
 {
 	struct ary_buf form = make_form(FILE_HEAD PNG, 5, "\r\n--b--");
 	struct api_request post;
@@ -173,7 +173,7 @@ TEST(changes_in_a_form_are_refused)
 	ary_buf_release(&form);
 }
 
-TEST(encoded_form_is_refused)
+TEST(form_upload_with_a_content_encoding_gets_415)
 {
 	struct ary_buf form = make_form(FILE_HEAD PNG, 5, "\r\n--b--");
 	struct api_request put;

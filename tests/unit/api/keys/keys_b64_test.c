@@ -53,7 +53,7 @@ static void expect(struct api_fixture *fixture, const char *method, const char *
 }
 
 /* Clients and proxies would remove a part of the other path. */
-TEST(dot_segments_need_base64)
+TEST(key_with_dot_segments_is_reachable_only_by_its_base64_path)
 {
 	struct api_fixture *fixture = *state;
 	static const char *const paths[] = {"/keys-b64/Lg", "/keys-b64/Li9h", "/keys-b64/YS8uLi9i"};
@@ -98,7 +98,7 @@ TEST(correct_base64_padding_is_accepted)
 }
 
 /* Keys of every length, and every byte. */
-TEST(keys_of_all_bytes_come_back)
+TEST(binary_keys_round_trip_through_base64_paths)
 {
 	struct api_fixture *fixture = *state;
 

@@ -129,7 +129,7 @@ TEST(date_and_etag_preconditions_follow_rfc_9110_precedence)
 	}
 }
 
-TEST(not_modified_response_has_the_validators)
+TEST(response_304_has_the_etag_and_last_modified_only_once_it_is_stable)
 {
 	static const struct row row = {{{"If-Modified-Since", AFTER}}, 304, 0};
 	struct api_fixture *fixture = *state;
@@ -245,7 +245,7 @@ static void expect_text(struct api_fixture *fixture, const char *value)
 	api_request_release(&get);
 }
 
-TEST(dated_put_gets_412_after_a_racing_write)
+TEST(put_if_unmodified_since_gets_412_after_a_racing_write)
 {
 	struct rival rival = {.fixture = *state, .method = "PUT", .wall_ms = LATER_MS, .left = 1};
 	char etag[ETAG_BYTES];
@@ -256,7 +256,7 @@ TEST(dated_put_gets_412_after_a_racing_write)
 	expect_text(*state, "rival");
 }
 
-TEST(dated_delete_gets_412_after_a_racing_write)
+TEST(delete_if_unmodified_since_gets_412_after_a_racing_write)
 {
 	struct rival rival = {.fixture = *state, .method = "PUT", .wall_ms = LATER_MS, .left = 1};
 	char etag[ETAG_BYTES];
@@ -267,7 +267,7 @@ TEST(dated_delete_gets_412_after_a_racing_write)
 	expect_text(*state, "rival");
 }
 
-TEST(date_precondition_is_rechecked_after_a_race)
+TEST(write_retries_and_succeeds_if_its_date_precondition_holds_after_a_race)
 {
 	struct rival rival = {.fixture = *state, .method = "PUT", .wall_ms = LATER_MS, .left = 3};
 	char etag[ETAG_BYTES];
@@ -281,7 +281,7 @@ TEST(date_precondition_is_rechecked_after_a_race)
 	assert_int_equal(api_send(*state, "GET", "/keys/k"), 404);
 }
 
-TEST(dated_put_recreates_a_key_after_a_racing_delete)
+TEST(put_if_unmodified_since_recreates_a_key_after_a_racing_delete)
 {
 	struct rival rival = {.fixture = *state,
 			      .method = "DELETE",
@@ -296,7 +296,7 @@ TEST(dated_put_recreates_a_key_after_a_racing_delete)
 	assert_int_equal(race(&rival, "DELETE", FUTURE), 404);
 }
 
-TEST(dated_put_gets_412_after_a_racing_create)
+TEST(put_if_unmodified_since_gets_412_after_a_racing_create)
 {
 	struct rival rival = {.fixture = *state, .method = "PUT", .wall_ms = LATER_MS, .left = 1};
 
@@ -305,7 +305,7 @@ TEST(dated_put_gets_412_after_a_racing_create)
 }
 
 /* The number of retries is bounded. */
-TEST(dated_put_gets_412_after_16_lost_races)
+TEST(put_if_unmodified_since_gets_412_after_16_lost_races)
 {
 	struct rival rival = {.fixture = *state, .method = "PUT", .wall_ms = LATER_MS, .left = 99};
 

@@ -64,7 +64,7 @@ static const struct {
 	{"{\"crc\":\"00000000\"}\n", 19},
 };
 
-TEST(values_come_back_byte_for_byte)
+TEST(get_returns_the_value_of_a_put_byte_for_byte)
 {
 	for (size_t i = 0; i < sizeof(values) / sizeof(values[0]); i++) {
 		struct ary_bytes value = {(const uint8_t *)values[i].bytes, values[i].size};
@@ -89,7 +89,7 @@ static const char *const distinct_keys[] = {
 };
 enum { DISTINCT_COUNT = sizeof(distinct_keys) / sizeof(distinct_keys[0]) };
 
-TEST(keys_that_differ_do_not_collide)
+TEST(similar_but_distinct_keys_keep_separate_values)
 {
 	for (size_t i = 0; i < DISTINCT_COUNT; i++)
 		if (api_put(*state, distinct_keys[i], distinct_keys[i]) != 201)
@@ -116,7 +116,7 @@ TEST(different_percent_encodings_address_the_same_key)
 	assert_int_equal(api_put(*state, "/keys/%C3%bc", "v"), 204);
 }
 
-TEST(location_is_canonical)
+TEST(put_of_a_new_key_returns_a_location_in_canonical_percent_encoding)
 {
 	struct api_request request;
 
@@ -130,7 +130,7 @@ TEST(location_is_canonical)
 	api_request_release(&request);
 }
 
-TEST(values_carry_their_headers)
+TEST(get_returns_the_content_type_etag_and_security_headers)
 {
 	struct api_request put, get;
 
@@ -205,7 +205,7 @@ TEST(head_returns_the_headers_of_get)
 	assert_int_equal(status_with(*state, "HEAD /keys/missing", NULL, NULL), 404);
 }
 
-TEST(content_types_are_kept_or_refused)
+TEST(put_with_an_overlong_or_unprintable_content_type_gets_400)
 {
 	char type[300];
 
@@ -220,7 +220,7 @@ TEST(content_types_are_kept_or_refused)
 	assert_int_equal(status_with(*state, "PUT /keys/k", "Content-Type", "\xc3\xbc"), 400);
 }
 
-TEST(partial_puts_are_refused)
+TEST(put_with_a_content_range_gets_400)
 {
 	struct api_request put;
 
@@ -334,7 +334,7 @@ TEST(etag_changed_by_a_proxy_still_matches)
 	}
 }
 
-TEST(etag_is_never_reused)
+TEST(key_recreated_after_a_delete_gets_a_new_etag)
 {
 	char first[ETAG_BYTES], second[ETAG_BYTES];
 
@@ -345,7 +345,7 @@ TEST(etag_is_never_reused)
 	assert_int_equal(status_with(*state, "GET /keys/k", "If-Match", first), 412);
 }
 
-TEST(deleting_a_missing_key_is_a_miss)
+TEST(delete_of_a_missing_key_gets_404)
 {
 	struct api_request request;
 

@@ -206,7 +206,7 @@ static const struct {
 	{"", false},
 };
 
-TEST(put_returns_a_representation_if_preferred)
+TEST(put_describes_the_stored_key_only_with_prefer_return_representation)
 {
 	for (size_t i = 0; i < sizeof(preferences) / sizeof(preferences[0]); i++) {
 		const struct header headers[2] = {{"Prefer", preferences[i].prefer}, {NULL, NULL}};

@@ -111,7 +111,7 @@ TEST(write_with_a_lock_id_gets_409_if_another_client_holds_the_lock)
 	}
 }
 
-TEST(lock_is_checked_at_commit_time)
+TEST(put_with_a_lock_id_gets_409_if_the_lock_is_lost_before_the_commit)
 {
 	assert_int_equal(put("/keys/s", SMALL), 201);
 	for (size_t size = SMALL; size <= LARGE; size += LARGE - SMALL) {
@@ -128,7 +128,7 @@ TEST(lock_is_checked_at_commit_time)
 	}
 }
 
-TEST(lock_of_an_update_is_checked_at_commit_time)
+TEST(increment_or_patch_gets_409_if_its_lock_is_lost_before_the_commit)
 {
 	static const char increment[] = "/keys/s?incr&ID=first&fence";
 
@@ -147,14 +147,14 @@ static void let_two_hours_pass(void)
 	fault_env_set_wall_ms(fixture->faults, ary_wall_ms(ary_env_posix()) + 7200000);
 }
 
-TEST(a_lock_that_expires_before_the_commit_is_lost)
+TEST(fenced_put_gets_409_if_its_lock_expires_before_the_commit)
 {
 	assert_int_equal(api_put(fixture, "/keys/s?lock&ttl=1h", "me"), 200);
 	assert_int_equal(put("/keys/s?ID=me&fence", SMALL), 201);
 	assert_int_equal(race("/keys/s?ID=me&fence", LARGE, let_two_hours_pass, 1), 409);
 }
 
-TEST(ordinary_value_does_not_count_as_a_lock)
+TEST(ordinary_value_at_the_lock_key_does_not_count_as_a_lock)
 {
 	assert_int_equal(api_put(fixture, "/keys/s.lock", "a file"), 201);
 	assert_int_equal(put("/keys/s?ID=first", SMALL), 201);

@@ -116,7 +116,7 @@ static unsigned put_during_reload(struct api_fixture *fixture, const char *token
 	return reload.count;
 }
 
-TEST(each_chunk_needs_the_permission)
+TEST(token_reload_aborts_an_upload_only_if_it_revokes_the_write_permission)
 {
 	assert_int_equal(put_during_reload(*state, "anyone read - k\n", 401), 1);
 	assert_int_equal(api_send(*state, "GET", "/keys/key"), 404);
@@ -168,7 +168,7 @@ static void digest_field(size_t size, bool is_512, char out[160])
 }
 
 /* The digest covers all chunks, and is sent to a client that reads the value. */
-TEST(digest_covers_all_chunks)
+TEST(digest_of_a_chunked_upload_is_verified_over_all_chunks)
 {
 	struct api_request put, get;
 	char of_256[160], of_512[160], wrong[160];
@@ -222,7 +222,7 @@ static void put_after_first_chunk(void *context)
 		assert_int_equal(api_put(rival->fixture, "/keys/k", ""), 201);
 }
 
-TEST(conditions_must_still_hold_at_the_last_write)
+TEST(create_only_upload_gets_412_if_the_key_is_created_meanwhile)
 {
 	struct rival rival = {.fixture = *state};
 	struct api_request put;
@@ -236,7 +236,7 @@ TEST(conditions_must_still_hold_at_the_last_write)
 	expect_bytes(*state, "/keys/k", 0);
 }
 
-TEST(a_full_quota_refuses_the_first_part)
+TEST(upload_over_the_key_quota_gets_403_at_its_first_chunk)
 {
 	struct api_fixture *fixture = *state;
 
@@ -248,7 +248,7 @@ TEST(a_full_quota_refuses_the_first_part)
 	put_with(*state, "If-Match", "*", 204);
 }
 
-TEST(a_false_condition_refuses_the_first_part)
+TEST(upload_with_a_failed_precondition_gets_412_at_its_first_chunk)
 {
 	put_with(*state, "If-Match", "*", 412);
 	put_with(*state, "If-None-Match", "*", 201);
@@ -314,7 +314,7 @@ TEST(full_disk_at_any_part_gives_507)
 }
 
 /* A sync that fails leaves it unknown what is on the disk, but not that there is no such value. */
-TEST(failed_sync_of_a_chunk_changes_nothing)
+TEST(failed_fsync_of_a_chunk_gives_this_and_later_uploads_503)
 {
 	struct api_fixture *fixture = *state;
 	struct api_request put;

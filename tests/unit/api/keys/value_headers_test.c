@@ -112,7 +112,7 @@ TEST(invalid_content_encoding_gets_400)
 
 /* ---- Metadata ---- */
 
-TEST(metadata_comes_back_in_the_order_of_its_names)
+TEST(get_and_head_return_metadata_headers_sorted_by_name)
 {
 	static const char *const fields[][2] = {
 		{"Aryavarth-Meta-Title", "a \"b\" \\ c"},

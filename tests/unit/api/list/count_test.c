@@ -99,7 +99,7 @@ TEST(many_keys_are_counted_in_steps)
 }
 
 /* What was counted stays so, and what was not yet is not when it is gone by then. */
-TEST(a_count_is_not_atomic)
+TEST(count_sees_a_concurrent_delete_only_of_a_key_not_yet_scanned)
 {
 	struct api_fixture *fixture = *state;
 

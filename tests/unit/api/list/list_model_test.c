@@ -431,7 +431,7 @@ static void end(struct answer *answer)
 	free(answer);
 }
 
-TEST(listings_match_a_sorted_array)
+TEST(random_list_and_count_queries_match_a_sorted_array_model)
 {
 	struct api_fixture *fixture = *state;
 	struct answer *answer = begin(fixture);

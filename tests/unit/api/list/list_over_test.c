@@ -114,7 +114,7 @@ static char *ask(struct api_fixture *fixture, const char *target, char *next, ch
 	return after;
 }
 
-TEST(a_page_looks_at_a_bounded_number_of_keys)
+TEST(list_page_scans_a_bounded_number_of_expired_keys)
 {
 	struct api_fixture *fixture = *state;
 	char keys[64] = "";
@@ -140,7 +140,7 @@ TEST(a_page_looks_at_a_bounded_number_of_keys)
 }
 
 /* Each page that is full says whether another may follow, without looking through all. */
-TEST(a_full_page_does_not_look_for_the_next_key)
+TEST(full_list_page_does_not_scan_all_the_expired_keys_after_it)
 {
 	struct api_fixture *fixture = *state;
 	char keys[64] = "";

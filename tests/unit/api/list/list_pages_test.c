@@ -57,7 +57,7 @@ static unsigned follow(struct api_fixture *fixture, const char *target, char out
 }
 
 /* Whatever the listing, page by page it is the same as in one. */
-TEST(links_lead_through_all_pages)
+TEST(following_next_links_returns_the_whole_list_at_any_page_size)
 {
 	struct api_fixture *fixture = *state;
 	char *whole = ary_alloc(BODY_BYTES);
@@ -84,7 +84,7 @@ TEST(links_lead_through_all_pages)
 	free(paged);
 }
 
-TEST(link_carries_all_parameters)
+TEST(next_page_link_repeats_all_query_parameters)
 {
 	static const char *const keys[] = {"a:b/x", "a:b/y", NULL};
 	struct api_fixture *fixture = *state;
@@ -108,7 +108,7 @@ TEST(link_carries_all_parameters)
 }
 
 /* Of each parameter, also where a link repeats it; a plus that is meant is %2B. */
-TEST(pluses_are_spaces)
+TEST(plus_in_list_parameters_decodes_as_a_space)
 {
 	static const char *const keys[] = {"a%20b%201", "a%20b%202", "a+b+1",
 					   "a+b+2",	"a%25b",     NULL};
@@ -156,7 +156,7 @@ static void repeat(char *text, char byte, size_t count)
 
 /* Of a listing with parameters that take three times as much in a link, whose head might have no
  * room for it: `next` in the body is there all the same. */
-TEST(a_link_that_is_too_long_is_left_out)
+TEST(next_page_link_over_the_url_limit_is_omitted_and_plain_text_gets_414)
 {
 	static const char *const keys[] = {"::::::::::::::::::::::::::::::1",
 					   "::::::::::::::::::::::::::::::2", NULL};
@@ -255,7 +255,7 @@ TEST(pagination_resumes_after_a_deleted_key)
 
 /* Values that are six times as long in JSON: a page ends where its text is long enough, or where
  * enough was read for it. */
-TEST(a_page_ends_before_it_is_too_long)
+TEST(list_page_ends_early_at_its_byte_limit_with_a_next_link)
 {
 	enum { KEYS = 800, VALUE_BYTES = API_VALUE_BYTES_MAX };
 	struct api_fixture *fixture = *state;

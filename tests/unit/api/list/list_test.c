@@ -256,7 +256,7 @@ static const struct {
 	{"", NULL, NULL},
 };
 
-TEST(bad_parameters_are_named)
+TEST(list_with_an_invalid_parameter_gets_400_that_names_it)
 {
 	struct api_fixture *fixture = *state;
 
@@ -290,7 +290,7 @@ TEST(unsupported_accept_falls_back_to_json)
 	expect_body(fixture, "/keys", "text/plain;q=0.2, application/json;q=0.1", "");
 }
 
-TEST(head_answers_as_get)
+TEST(head_of_a_list_has_the_status_and_link_header_of_get)
 {
 	static const char *const keys[] = {"a", "b", NULL};
 	struct api_fixture *fixture = *state;

@@ -18,7 +18,7 @@ static struct ary_bytes spell(unsigned number, const char *letters, char out[16]
 	return ary_bytes_of(out);
 }
 
-TEST(all_short_texts_of_two_letters_agree_with_strcasestr)
+TEST(substring_search_matches_strcasestr_on_all_short_two_letter_strings)
 {
 	char text[16], key[16];
 
@@ -34,7 +34,7 @@ TEST(all_short_texts_of_two_letters_agree_with_strcasestr)
 	}
 }
 
-TEST(only_ascii_letters_have_a_case)
+TEST(substring_search_ignores_case_only_for_ascii_letters)
 {
 	for (unsigned i = 0; i <= UINT8_MAX; i++) {
 		const uint8_t text = (uint8_t)i;

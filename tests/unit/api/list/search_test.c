@@ -46,7 +46,7 @@ static struct result search(struct api_fixture *fixture, const char *target)
 	return result;
 }
 
-TEST(bounded_pages_have_each_match_once)
+TEST(contains_search_returns_each_match_once_across_scan_limited_pages)
 {
 	put_numbered(*state, "k/", 4, MANY, 0);
 	API_EXPECT(*state, {"GET", "/keys?contains=5999", 200,
@@ -59,7 +59,7 @@ TEST(bounded_pages_have_each_match_once)
 			 MANY - 6 * 9 * 9 * 9);
 }
 
-TEST(a_stream_without_matches_ends_when_its_client_leaves)
+TEST(streamed_search_without_matches_stops_when_its_client_disconnects)
 {
 	struct api_request request;
 	const struct ary_body_source *source = &request.call.response.source;
@@ -115,7 +115,7 @@ TEST(page_token_of_another_search_is_refused)
 	API_EXPECT(*state, {"GET", target, 400, "with the same parameters", API_PLAIN});
 }
 
-TEST(requests_that_cannot_filter_refuse_contains)
+TEST(contains_parameter_gets_400_on_anything_but_a_key_listing)
 {
 	assert_int_equal(api_put(*state, "/keys/a", "v"), 201);
 	API_EXPECT(*state,

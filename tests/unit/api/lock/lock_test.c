@@ -81,7 +81,7 @@ TEST(release_identifies_the_holder_by_its_id)
 	expect(*state, "DELETE /keys/a?lock", "{\"ID\":\"1\"}", 200, "{\"deleted\":1}");
 }
 
-TEST(a_lock_expires)
+TEST(another_client_can_acquire_a_lock_after_its_ttl)
 {
 	struct api_fixture *fixture = *state;
 	uint64_t now_ms = ary_wall_ms(ary_env_posix());
@@ -226,7 +226,7 @@ TEST(metadata_without_space_for_the_lock_marker_gets_431)
 	expect(fixture, "GET /keys/a.lock", NULL, 404, "");
 }
 
-TEST(a_renewal_keeps_text_and_metadata)
+TEST(lock_renewal_keeps_the_holder_text_and_metadata)
 {
 	expect(*state, "PUT /keys/a?lock", "{\"ID\":\"1\",\"Who\":\"x\"}", 200, "");
 	expect(*state, "PUT /keys/a?lock&renew&ttl=1h", "{\"ID\":\"1\"}", 200, "\"size\":20");
@@ -237,7 +237,7 @@ TEST(a_renewal_keeps_text_and_metadata)
 	       "{\"aryavarth-lock\":\"1\",\"host\":\"h\"}");
 }
 
-TEST(an_ordinary_value_is_not_released)
+TEST(lock_release_gets_409_if_the_key_holds_an_ordinary_value)
 {
 	expect(*state, "PUT /keys/Gemfile.lock", "pinned", 201, "");
 	expect(*state, "DELETE /keys/Gemfile?lock", NULL, 409, "plain DELETE");
@@ -250,7 +250,7 @@ TEST(an_ordinary_value_is_not_released)
 }
 
 /* A plain PUT stores what earlier versions stored for a lock. */
-TEST(an_unmarked_lock_is_released)
+TEST(lock_written_by_a_plain_put_can_be_released)
 {
 	expect(*state, "PUT /keys/a.lock", "me", 201, "");
 	expect(*state, "DELETE /keys/a?lock", "me", 200, "{\"deleted\":1}");
@@ -297,7 +297,7 @@ static unsigned race(struct rival *rival, const char *method, const char *target
 	return status;
 }
 
-TEST(a_race_has_one_winner)
+TEST(racing_acquire_gets_423_and_racing_release_gets_200)
 {
 	struct rival rival = {.fixture = *state, .method = "PUT", .body = "rival", .left = 1};
 
@@ -309,7 +309,7 @@ TEST(a_race_has_one_winner)
 	expect(*state, "GET /keys/a.lock", NULL, 404, "");
 }
 
-TEST(a_renewal_does_not_bring_a_lock_back)
+TEST(renewal_that_races_with_a_release_gets_409_and_leaves_no_lock)
 {
 	struct rival rival = {.fixture = *state, .method = "DELETE", .left = 1};
 

@@ -71,7 +71,7 @@ static bool parse(const char *text, uint64_t now_ms, uint64_t *out)
 	return ary_date_parse(ary_bytes_of(text), now_ms, out);
 }
 
-TEST(every_day_is_read_back_in_every_form)
+TEST(each_day_of_450_years_parses_in_all_three_http_date_formats)
 {
 	static const char *const forms[] = {
 		"%a, %d %b %Y %H:%M:%S GMT",
@@ -127,7 +127,7 @@ static const struct {
 	{"Friday, 31-Dec-99 23:59:59 GMT", UINT64_MAX, 253402300799000},
 };
 
-TEST(all_three_forms_are_read)
+TEST(imf_rfc_850_and_asctime_dates_are_parsed)
 {
 	for (size_t i = 0; i < sizeof(readable) / sizeof(readable[0]); i++) {
 		uint64_t time_ms = 1;
@@ -162,7 +162,7 @@ static const char *const unreadable[] = {
 };
 /* clang-format on */
 
-TEST(last_modified_is_the_end_of_the_second)
+TEST(last_modified_rounds_up_to_the_next_second)
 {
 	assert_int_equal(ary_date_modified_ms(NOW_MS), NOW_MS + 1000);
 	assert_int_equal(ary_date_modified_ms(NOW_MS + 999), NOW_MS + 1000);

@@ -112,7 +112,7 @@ TEST(lookup_returns_the_first_of_repeated_headers)
 	assert_true(ary_bytes_equal(fields[1].value, ary_bytes_of("a")));
 }
 
-TEST(metadata_is_known_by_its_prefix)
+TEST(metadata_header_is_recognized_by_the_aryavarth_meta_prefix)
 {
 	assert_int_equal(id_of("Aryavarth-Meta-a"), ARY_FIELD_META);
 	assert_int_equal(id_of("aryaVARTH-meta-Content-Type"), ARY_FIELD_META);

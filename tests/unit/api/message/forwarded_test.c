@@ -61,7 +61,7 @@ static void expect(struct api_fixture *fixture, const char *method, const char *
 	}
 }
 
-TEST(every_link_has_the_prefix)
+TEST(location_and_link_headers_begin_with_the_forwarded_prefix)
 {
 	struct api_fixture *fixture = *state;
 
@@ -189,7 +189,7 @@ static void expect_url(struct api_fixture *fixture, const char *target, const ch
 	api_request_release(&request);
 }
 
-TEST(pages_show_the_url_that_was_asked_for)
+TEST(curl_examples_in_pages_use_the_request_host_unless_it_is_unsafe)
 {
 	static const struct {
 		const char *said[3];

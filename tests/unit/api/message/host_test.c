@@ -19,7 +19,7 @@ static void expect_all(const char *const *hosts, bool is_served)
 		expect("", *hosts, is_served);
 }
 
-TEST(addresses_and_localhost_are_served)
+TEST(host_check_allows_ip_addresses_and_localhost)
 {
 	static const char *const hosts[] = {
 		"127.0.0.1",
@@ -51,7 +51,7 @@ TEST(addresses_and_localhost_are_served)
 	expect_all(hosts, true);
 }
 
-TEST(other_names_are_not_served)
+TEST(host_check_refuses_unlisted_names_and_malformed_addresses)
 {
 	static const char *const hosts[] = {
 		"evil.example",
@@ -100,7 +100,7 @@ TEST(other_names_are_not_served)
 	expect_all(hosts, false);
 }
 
-TEST(names_that_are_given_are_served)
+TEST(host_check_allows_configured_names_ignoring_case_and_port)
 {
 	static const char names[] = "kv.example, Other.Example:8080,,last.example.";
 
@@ -126,7 +126,7 @@ TEST(star_or_no_name_list_allows_any_host)
 	expect(NULL, "evil.example", true);
 }
 
-TEST(a_star_stands_for_any_characters)
+TEST(wildcard_in_an_allowed_host_name_matches_any_characters)
 {
 	static const char names[] = "*.svc.cluster.local, kv-*.example:8080, www.*, *a*b*c";
 

@@ -18,7 +18,7 @@ static const struct ary_call *call_with(const char *name, const char *value)
 	return &call;
 }
 
-TEST(preference_is_found_in_its_list)
+TEST(prefer_header_lookup_matches_only_a_whole_preference_name)
 {
 	static const char *const with[] = {"respond-async",
 					   "Respond-Async",

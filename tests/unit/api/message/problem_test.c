@@ -25,7 +25,7 @@ static bool is_slug(const char *text)
 	return text[0] != '\0' && text[strspn(text, "abcdefghijklmnopqrstuvwxyz-")] == '\0';
 }
 
-TEST(every_problem_is_complete)
+TEST(every_problem_type_has_a_unique_slug_a_status_title_cause_and_fix)
 {
 	for (unsigned i = 0; i < ARY_PROBLEM_COUNT; i++) {
 		const struct ary_problem *problem = ary_problem((enum ary_problem_kind)i);
@@ -54,7 +54,7 @@ TEST(unknown_slugs_are_not_found)
 	assert_false(ary_problem_find(ary_bytes_of("key-not-found "), &kind));
 }
 
-TEST(every_status_has_its_problem)
+TEST(every_internal_error_code_maps_to_its_http_status_and_problem_type)
 {
 	static const struct {
 		enum ary_status status;
@@ -106,7 +106,7 @@ TEST(every_status_has_its_problem)
 }
 
 /* The title of a miss is the message that the first version of this system printed. */
-TEST(the_miss_is_called_key_not_found)
+TEST(missing_key_problem_has_the_title_key_not_found)
 {
 	assert_string_equal(ary_problem(ARY_PROBLEM_KEY_NOT_FOUND)->title, "Key not found");
 }
@@ -141,7 +141,7 @@ static void expect_key(struct api_fixture *fixture, const char *target, const ch
 	json_decref(root);
 }
 
-TEST(problems_name_the_key_without_loss)
+TEST(error_body_names_the_key_as_text_or_as_base64_if_binary)
 {
 	struct api_fixture fixture;
 
@@ -157,7 +157,7 @@ TEST(problems_name_the_key_without_loss)
 	api_fixture_destroy(&fixture);
 }
 
-TEST(every_problem_has_its_page)
+TEST(every_problem_type_has_a_page_with_its_title_cause_and_fix)
 {
 	struct api_fixture fixture;
 
@@ -238,7 +238,7 @@ TEST(problem_identifies_the_failed_change_by_line_or_index)
 }
 
 /* What http's guard finds. */
-TEST(refusals_close_the_connection)
+TEST(protocol_error_response_closes_the_connection)
 {
 	struct api_fixture fixture;
 	struct api_request request;

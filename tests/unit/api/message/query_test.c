@@ -98,7 +98,7 @@ static const struct {
 	{"f=%", false, false, "a % in f lacks its two hexadecimal digits"},
 };
 
-TEST(flags_are_read)
+TEST(boolean_parameters_are_parsed_and_invalid_values_refused)
 {
 	for (size_t i = 0; i < sizeof(flags) / sizeof(flags[0]); i++) {
 		bool out = flags[i].before;
@@ -133,7 +133,7 @@ static const struct {
 	{"n=%2", 7, "a % in n lacks"},
 };
 
-TEST(numbers_are_read_within_their_range)
+TEST(number_parameters_are_parsed_and_refused_if_out_of_range)
 {
 	for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++) {
 		uint64_t out = 7;

@@ -126,7 +126,7 @@ TEST(ids_are_generated_even_if_the_random_source_fails)
 	ary_api_release_call(&call);
 }
 
-TEST(ids_that_could_do_harm_are_replaced)
+TEST(empty_overlong_or_unsafe_request_id_is_replaced_by_a_generated_one)
 {
 	static const char too_long[] = CHARS_64 CHARS_64 "0";
 	static const char *const bad[] = {
@@ -143,7 +143,7 @@ TEST(ids_that_could_do_harm_are_replaced)
 	}
 }
 
-TEST(the_longest_id_is_kept)
+TEST(request_id_of_128_bytes_is_echoed_unchanged)
 {
 	char id[256];
 
@@ -168,7 +168,7 @@ TEST(repeated_id_headers_are_replaced_by_a_generated_id)
 	api_request_release(&request);
 }
 
-TEST(a_problem_names_its_request)
+TEST(error_response_has_the_request_id_of_the_client)
 {
 	struct api_request request;
 

@@ -131,7 +131,7 @@ static void expect_row(struct api_fixture *fixture, const struct row *row)
 	}
 }
 
-TEST(every_method_of_every_target_answers_as_described)
+TEST(each_method_on_each_route_gets_its_expected_status)
 {
 	struct api_fixture fixture;
 
@@ -225,7 +225,7 @@ TEST(malformed_target_gets_400_with_its_problem)
 }
 
 /* Monitors add parameters so that no cache answers them, and other sites add them to links. */
-TEST(probes_reports_and_pages_ignore_parameters)
+TEST(health_stats_and_static_routes_ignore_unknown_query_parameters)
 {
 	static const char *const paths[] = {
 		"/livez",   "/readyz",	  "/healthz",	   "/metrics",		 "/stats",

@@ -25,7 +25,7 @@ EACH(setup, api_fixture_teardown);
 #define TEXT "Accept", "text/plain"
 #define KEY_40 "0123456789012345678901234567890123456789"
 
-TEST(response_has_the_format_of_a_list)
+TEST(multi_get_returns_the_existing_keys_in_the_format_of_a_list)
 {
 	API_EXPECT(*state,
 		   {"GET", "/keys?key=p/b+c&key=none&key=p/a&key=p%2Fb%20c&include=value", 200,
@@ -48,7 +48,7 @@ TEST(response_has_the_format_of_a_list)
 		   {"OPTIONS", "/keys?key=a&key=b&key_b64=YQ&include=value", 204, NULL, API_PLAIN});
 }
 
-TEST(wrong_queries_are_refused)
+TEST(multi_get_refuses_invalid_keys_and_list_parameters)
 {
 	static const char *const of_lists[] = {"prefix=p", "start=a", "after=a",
 					       "end=z",	   "count",   "delimiter=/",
@@ -75,7 +75,7 @@ TEST(wrong_queries_are_refused)
 		   {"DELETE", "/keys?key=p/a", 400, "unknown-parameter", API_PLAIN});
 }
 
-TEST(each_key_needs_the_permission_get)
+TEST(multi_get_needs_the_get_permission_for_every_key)
 {
 	api_rows_allow(*state, "get", "p/");
 	API_EXPECT(*state,
@@ -110,7 +110,7 @@ static void narrow_token(void *fixture)
 	api_rows_allow(fixture, "get", "p/");
 }
 
-TEST(a_cold_read_is_authorized_again)
+TEST(multi_get_rechecks_permissions_after_waiting_for_the_disk)
 {
 	struct api_fixture *fixture = *state;
 	struct api_request request;
@@ -128,7 +128,7 @@ TEST(a_cold_read_is_authorized_again)
 	api_request_release(&request);
 }
 
-TEST(a_failed_read_names_its_key)
+TEST(multi_get_with_a_read_error_gets_500_that_names_the_key)
 {
 	struct api_fixture *fixture = *state;
 
@@ -170,7 +170,7 @@ static void move_at_read(void *context, enum fault_kind kind, const char *name)
 	(void)take_step(fixture, body);
 }
 
-TEST(ownership_is_checked_after_the_read)
+TEST(multi_get_gets_409_if_a_key_moves_to_another_shard_during_the_read)
 {
 	struct api_fixture *fixture = *state;
 
@@ -179,7 +179,7 @@ TEST(ownership_is_checked_after_the_read)
 			     "owned by this shard, but key number 2 by http://b:1", API_PLAIN});
 }
 
-TEST(a_move_of_other_keys_does_not_matter)
+TEST(multi_get_succeeds_while_other_keys_move_to_another_shard)
 {
 	struct api_fixture *fixture = *state;
 

@@ -201,7 +201,7 @@ static const char *ask(enum ary_method method)
 	return ask_shard(method, shard());
 }
 
-TEST(a_frozen_node_gets_no_write)
+TEST(proxied_write_skips_a_node_that_does_not_answer_a_ping)
 {
 	network.nodes[0].is_frozen = true;
 	assert_string_equal(ask(ARY_PUT), "ab");
@@ -233,7 +233,7 @@ static enum ary_status ask_for(const struct ary_call *call, enum ary_method meth
 	return status;
 }
 
-TEST(a_write_is_not_sent_late_for_a_client_that_has_left)
+TEST(slow_failover_cancels_the_write_of_a_disconnected_client)
 {
 	static struct ary_call call;
 	int ends[2];
@@ -262,7 +262,7 @@ TEST(a_write_is_not_sent_late_for_a_client_that_has_left)
 	close(ends[1]);
 }
 
-TEST(only_a_write_to_a_silent_one_of_several_addresses_costs_a_ping)
+TEST(write_pings_first_only_if_one_of_several_addresses_was_long_silent)
 {
 	ask_shard(ARY_PUT, (struct ary_placement){.at = ary_bytes_of("http://c")});
 	ask(ARY_GET);
@@ -277,7 +277,7 @@ TEST(only_a_write_to_a_silent_one_of_several_addresses_costs_a_ping)
 	assert_int_equal(network.pings, 1);
 }
 
-TEST(a_frozen_leader_comes_last_during_the_election)
+TEST(unresponsive_node_is_tried_after_nodes_that_answered_no_leader)
 {
 	network.nodes[0].is_frozen = true;
 	network.nodes[1] = network.nodes[2] = (struct node)PROBLEM("no-leader");
@@ -337,7 +337,7 @@ TEST(head_fails_over_although_the_error_has_no_body)
 	assert_string_equal(ask(ARY_HEAD), "ab");
 }
 
-TEST(each_attempt_names_the_shard_and_its_own_path)
+TEST(each_attempt_sends_the_shard_id_and_the_base_path_of_its_address)
 {
 	struct ary_placement nameless = {.at = ary_bytes_of("http://c")};
 
@@ -353,7 +353,7 @@ TEST(each_attempt_names_the_shard_and_its_own_path)
 	assert_string_equal(network.fields, "Aryavarth-Passes: 1\nExpect:\n");
 }
 
-TEST(the_address_that_worked_last_comes_first_in_any_map)
+TEST(last_working_address_is_tried_first_whatever_the_shard_map_order)
 {
 	static const char also[] = "http://a\0http://c";
 	struct ary_placement reordered = {.at = ary_bytes_of("https://b/kv"),
@@ -401,7 +401,7 @@ static void expect_failure(enum ary_problem_kind kind, const char *detail)
 	ary_compose_destroy(outgoing);
 }
 
-TEST(the_error_names_all_addresses)
+TEST(error_after_all_addresses_fail_lists_each_with_its_reason)
 {
 	for (size_t i = 0; i < 3; i++)
 		network.nodes[i] = (struct node)PROBLEM("no-leader");
@@ -414,7 +414,7 @@ TEST(the_error_names_all_addresses)
 		"http://a: broken; https://b/kv: another store answers; http://c: no-leader");
 }
 
-TEST(each_request_has_one_outcome)
+TEST(failover_stats_count_each_request_under_exactly_one_outcome)
 {
 	const struct ary_failover_stats *stats = ary_failover_stats(network.failover);
 	struct ary_upstream_request *outgoing = begin(ARY_PUT, shard());
@@ -437,7 +437,7 @@ TEST(each_request_has_one_outcome)
 	assert_int_equal(timed, 3);
 }
 
-TEST(failures_are_reported_rarely_and_the_oldest_address_is_forgotten)
+TEST(address_failure_reports_are_rate_limited_and_the_oldest_entry_is_evicted)
 {
 	struct ary_addresses *addresses = ary_addresses_create();
 

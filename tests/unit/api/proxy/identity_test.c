@@ -76,7 +76,7 @@ TEST(wrong_store_id_gets_503_on_every_store_route)
 	assert_int_equal(ask(*state, id, NULL, NULL), 200);
 }
 
-TEST(probes_and_preflights_are_not_checked)
+TEST(livez_and_options_ignore_a_wrong_store_id_header)
 {
 	static const char *const rows[][2] = {{"GET", "/livez"}, {"OPTIONS", "/keys/a"}};
 	struct api_request request;
@@ -89,7 +89,7 @@ TEST(probes_and_preflights_are_not_checked)
 	}
 }
 
-TEST(a_header_for_an_earlier_hop_is_ignored)
+TEST(store_id_header_meant_for_an_earlier_proxy_hop_is_ignored)
 {
 	/* A store without a placement map refuses every proxied request. */
 	assert_int_equal(api_put(*state, "/places",
@@ -101,7 +101,7 @@ TEST(a_header_for_an_earlier_hop_is_ignored)
 	assert_int_equal(ask(*state, "77", "1", NULL), 200);
 }
 
-TEST(a_malformed_header_is_refused)
+TEST(malformed_store_id_header_gets_400)
 {
 	static const char *const rows[] = {"", "0", "x", "-1", "1, 2", "18446744073709551616"};
 

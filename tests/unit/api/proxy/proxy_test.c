@@ -149,7 +149,7 @@ static void begin(struct api_fixture *fixture)
 	ary_api_set_upstream(fixture->api, &network.upstream);
 }
 
-TEST(a_request_is_proxied)
+TEST(get_of_another_shards_key_is_proxied_with_its_end_to_end_headers)
 {
 	struct api_request request;
 
@@ -190,7 +190,7 @@ static void move_once(void *context)
 		begin(context);
 }
 
-TEST(a_key_may_move_while_its_read_waits_for_the_disk)
+TEST(get_is_proxied_if_its_key_changes_shard_during_the_disk_read)
 {
 	struct api_fixture *fixture = *state;
 	struct api_request request;
@@ -207,7 +207,7 @@ TEST(a_key_may_move_while_its_read_waits_for_the_disk)
 	api_request_release(&request);
 }
 
-TEST(hop_by_hop_headers_stay_on_their_connection)
+TEST(proxy_strips_hop_by_hop_headers_in_both_directions)
 {
 	struct api_request request;
 
@@ -238,7 +238,7 @@ TEST(hop_by_hop_headers_stay_on_their_connection)
 	api_request_release(&request);
 }
 
-TEST(paths_in_a_reply_are_those_of_this_store)
+TEST(proxy_rewrites_location_and_link_headers_to_its_own_path_prefix)
 {
 	struct api_request request;
 
@@ -298,7 +298,7 @@ static void expect_problem(struct api_fixture *fixture, const char *passes, cons
 	api_request_release(&request);
 }
 
-TEST(errors_say_what_happened)
+TEST(each_upstream_failure_maps_to_its_own_problem_type)
 {
 	char many[MANY_FIELDS * 5 + 1];
 
@@ -348,7 +348,7 @@ TEST(prefix_request_is_proxied_to_one_owner_and_gets_409_across_shards)
 	assert_int_equal(network.requests, 4);
 }
 
-TEST(an_owner_that_cannot_limit_a_request_is_not_used)
+TEST(proxy_gives_503_if_the_shard_is_too_old_for_forwarded_permissions)
 {
 	struct api_request request;
 
@@ -390,7 +390,7 @@ TEST(quota_is_forwarded_only_with_writes_that_it_limits)
 }
 
 /* Its own advice, to use PUT, would overwrite the counter. */
-TEST(an_owner_without_updates_is_named_as_too_old)
+TEST(proxied_increment_or_patch_gets_503_if_the_shard_answers_405)
 {
 	begin(*state);
 	network.status = 405;
@@ -412,7 +412,7 @@ static unsigned get_with(struct api_fixture *fixture, const char *target, const 
 	return status;
 }
 
-TEST(an_owner_needs_the_permissions_of_a_limited_request)
+TEST(shard_enforces_forwarded_permissions_and_refuses_malformed_ones)
 {
 	assert_int_equal(get_with(*state, "/keys?limited&prefix=a", "read=a/, write=b"), 200);
 	assert_int_equal(get_with(*state, "/keys?limited&prefix=c", "read=a/, write=b"), 401);
@@ -422,7 +422,7 @@ TEST(an_owner_needs_the_permissions_of_a_limited_request)
 	assert_int_equal(api_send(*state, "GET", "/keys?limited&prefix=a"), 400);
 }
 
-TEST(a_dot_segment_does_not_reach_a_gateway)
+TEST(path_with_a_dot_segment_gets_400_and_is_not_proxied)
 {
 	begin(*state);
 	assert_int_equal(api_send(*state, "GET", "/keys/photos/a/../b/1"), 400);
@@ -432,7 +432,7 @@ TEST(a_dot_segment_does_not_reach_a_gateway)
 	assert_int_equal(api_send(*state, "GET", "/keys?prefix=photos/../"), 200);
 }
 
-TEST(a_read_needs_its_permission_when_the_owner_replies)
+TEST(proxied_read_rechecks_its_permission_when_the_shard_replies)
 {
 	begin(*state);
 	set_tokens("anyone read - photos/\n");
@@ -444,7 +444,7 @@ TEST(a_read_needs_its_permission_when_the_owner_replies)
 	assert_int_equal(api_send(*state, "GET", "/changes?prefix=photos/"), 503);
 }
 
-TEST(a_write_needs_its_permission_when_its_body_has_arrived)
+TEST(write_whose_permission_is_revoked_after_its_headers_is_not_proxied)
 {
 	struct api_request request;
 	struct ary_call *call = &request.call;
@@ -460,7 +460,7 @@ TEST(a_write_needs_its_permission_when_its_body_has_arrived)
 	assert_int_equal(network.requests, 0);
 }
 
-TEST(an_upload_of_lines_ends_when_its_permissions_change)
+TEST(proxied_bulk_upload_gets_outcome_unknown_if_its_permissions_change)
 {
 	struct ary_bytes rest = ary_bytes_of("{\"cmd\":\"Rm\",\"key\":\"photos/1\"}\n");
 	struct api_request request;
@@ -479,7 +479,7 @@ TEST(an_upload_of_lines_ends_when_its_permissions_change)
 }
 
 /* ary_api_begin replaces the grant of the call, and the upstream thread reads the old one. */
-TEST(a_wait_keeps_the_grant_with_which_it_was_proxied)
+TEST(proxied_long_poll_holds_its_original_grant_across_a_token_reload)
 {
 	const struct ary_field field = ary_field_of(ary_bytes_of("Prefer"), ary_bytes_of("wait=5"));
 	struct api_request request;
@@ -500,7 +500,7 @@ TEST(a_wait_keeps_the_grant_with_which_it_was_proxied)
 	api_request_release(&request);
 }
 
-TEST(a_list_of_all_keys_breaks_off_if_the_store_becomes_a_shard)
+TEST(streamed_key_list_is_aborted_if_the_store_becomes_a_shard)
 {
 	struct api_fixture *fixture = *state;
 	struct api_request request;
@@ -559,7 +559,7 @@ static bool lists_despite_shedding(struct api_fixture *fixture, unsigned count)
 	return goes_on;
 }
 
-TEST(a_list_of_all_keys_asks_again_for_a_page_that_was_shed)
+TEST(streamed_key_list_retries_a_page_of_an_overloaded_shard_100_times)
 {
 	begin(*state);
 	assert_true(lists_despite_shedding(*state, 100));

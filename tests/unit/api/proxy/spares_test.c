@@ -18,7 +18,7 @@ static void fill(struct ary_buf *buf, size_t size)
 	buf->size = size;
 }
 
-TEST(a_reused_request_keeps_only_its_small_buffers)
+TEST(pooled_request_is_cleared_and_keeps_only_its_small_buffers)
 {
 	struct ary_spares spares;
 
@@ -45,7 +45,7 @@ TEST(a_reused_request_keeps_only_its_small_buffers)
 	ary_spares_release(&spares);
 }
 
-TEST(requests_beyond_the_limit_are_freed)
+TEST(request_pool_keeps_no_more_than_its_limit)
 {
 	struct ary_upstream_request *requests[ARY_SPARES_MAX + 1];
 	struct ary_spares spares;

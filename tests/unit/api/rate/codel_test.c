@@ -56,7 +56,7 @@ static uint64_t overload(uint64_t timeout_ms)
 	return useful_ms / 600;
 }
 
-TEST(a_burst_drops_abandoned_items_first)
+TEST(overload_first_drops_abandoned_requests_and_then_all_late_ones)
 {
 	assert_int_equal(run(1499, 0, true), ARY_CODEL_SERVE);
 	assert_int_equal(run(1000, 1499, true), ARY_CODEL_DROP_ABANDONED);
@@ -65,7 +65,7 @@ TEST(a_burst_drops_abandoned_items_first)
 	assert_int_equal(run(1, ARY_CODEL_TARGET_MS + 1, false), ARY_CODEL_DROP);
 }
 
-TEST(abandoned_items_count_as_work)
+TEST(dropping_abandoned_requests_counts_toward_the_overload_time)
 {
 	int dropped = 0;
 
@@ -76,20 +76,20 @@ TEST(abandoned_items_count_as_work)
 	assert_int_equal(dropped, 9);
 }
 
-TEST(bursts_do_not_add_up)
+TEST(separate_short_bursts_never_start_load_shedding)
 {
 	for (int i = 0; i < 20; i++, now_ms += 5000)
 		assert_int_not_equal(run(2400, 0, true), ARY_CODEL_DROP);
 }
 
-TEST(patient_clients_do_not_count_as_an_overload)
+TEST(queue_delay_below_the_threshold_never_starts_load_shedding)
 {
 	assert_int_equal(run(60000, ARY_CODEL_LATE_MS - 1, false), ARY_CODEL_SERVE);
 	for (int i = 0; i < 100; i++)
 		assert_int_equal(run(1200, 0, true), ARY_CODEL_SERVE);
 }
 
-TEST(a_pause_drops_nothing)
+TEST(backlog_after_a_process_stall_is_served_without_drops)
 {
 	for (uint64_t pause_ms = 100; pause_ms < 100000; pause_ms += pause_ms / 2) {
 		assert_int_equal(run(5000, 0, false), ARY_CODEL_SERVE);
@@ -99,7 +99,7 @@ TEST(a_pause_drops_nothing)
 	}
 }
 
-TEST(slow_items_do_not_count_as_pauses)
+TEST(backlog_of_slow_requests_starts_load_shedding)
 {
 	enum ary_codel_verdict verdict = ARY_CODEL_SERVE;
 
@@ -113,7 +113,7 @@ TEST(an_overloaded_queue_serves_at_its_capacity)
 	assert_in_range(overload(2000), 95, 102);
 }
 
-TEST(impatient_clients_are_served_too)
+TEST(overloaded_queue_keeps_90_percent_goodput_with_short_client_timeouts)
 {
 	assert_in_range(overload(500), 90, 102);
 }

@@ -116,7 +116,7 @@ static void expect_allowance(unsigned count)
 		   {"GET", "/keys/a/refused", 404, NULL, API_TOKEN});
 }
 
-TEST(burst_is_followed_by_the_rate_and_idle_time_saves_no_more_than_a_burst)
+TEST(write_limit_allows_a_burst_then_refills_at_the_rate_up_to_one_burst)
 {
 	expect_allowance(100);
 	pass_ms(49);
@@ -155,7 +155,7 @@ static uint64_t admit(const char *method, const char *target, enum ary_step step
 	return paused_ms;
 }
 
-TEST(caller_waits_in_the_tarpit_after_100_quick_refusals)
+TEST(rate_limited_writer_is_delayed_after_100_quick_refusals)
 {
 	assert_int_equal(send_batch(1000), 200);
 	for (unsigned i = 0; i < 100; i++)
@@ -171,7 +171,7 @@ TEST(caller_waits_in_the_tarpit_after_100_quick_refusals)
 	assert_int_equal(admit("POST", "/changes", ARY_STEP_GO_ON), 0);
 }
 
-TEST(every_kind_of_write_is_refused_and_no_read_or_other_caller)
+TEST(caller_over_its_rate_gets_429_for_all_writes_but_reads_and_others_pass)
 {
 	assert_int_equal(send_batch(100), 200);
 	API_EXPECT(fixture, {"PUT", "/keys/a/1", 429, NULL, API_TOKEN},
@@ -194,7 +194,7 @@ TEST(every_kind_of_write_is_refused_and_no_read_or_other_caller)
 	assert_int_equal(ary_subjects_count(fixture->api->rate->subjects), 1);
 }
 
-TEST(batch_counts_each_change_and_may_overdraw)
+TEST(batch_charges_each_change_to_the_rate_limit_and_may_overdraw_it)
 {
 	assert_int_equal(send_batch(99), 200);
 	assert_int_equal(send_batch(901), 200);
@@ -223,7 +223,7 @@ TEST(batch_is_refused_if_the_allowance_ran_out_while_it_arrived)
 	expect_refusal("1");
 }
 
-TEST(prefix_delete_counts_each_key)
+TEST(prefix_delete_charges_each_deleted_key_to_the_rate_limit)
 {
 	const char *const targets[] = {"/keys?prefix=a/1", "/keys?prefix=a/2&shards=all"};
 
@@ -236,7 +236,7 @@ TEST(prefix_delete_counts_each_key)
 	}
 }
 
-TEST(lines_are_slowed_down_to_the_rate)
+TEST(ndjson_upload_is_throttled_to_the_write_rate)
 {
 	begin_changes("", 300, "\n", "\n");
 	assert_int_equal(api_request_send(fixture, &request), 200);
@@ -245,7 +245,7 @@ TEST(lines_are_slowed_down_to_the_rate)
 	expect_allowance(0);
 }
 
-TEST(objects_without_newlines_are_slowed_down_too)
+TEST(upload_of_json_objects_without_newlines_is_throttled_to_the_write_rate)
 {
 	/* The last step may overdraw. It has up to 4 KiB, or so many objects of 39 bytes. */
 	enum { STEP_OBJECTS = 106 };
@@ -255,7 +255,7 @@ TEST(objects_without_newlines_are_slowed_down_too)
 	assert_in_range(paused_ms, (1000 - 100 - STEP_OBJECTS) * 50, (1000 - 100) * 50);
 }
 
-TEST(pause_that_is_cut_short_names_the_first_line_that_is_not_applied)
+TEST(aborted_throttled_upload_gets_429_with_the_first_unapplied_line)
 {
 	const struct ary_bytes *text = &request.call.response.body;
 
@@ -274,7 +274,7 @@ static unsigned send_with_rate(const char *value)
 	return api_request_send(fixture, &request);
 }
 
-TEST(rate_of_a_proxy_counts_only_for_a_caller_without_its_own)
+TEST(rate_limit_forwarded_by_a_proxy_applies_only_if_the_token_has_none)
 {
 	assert_int_equal(send_with_rate("1000 x"), 200);
 	assert_int_equal(paused_ms, 10 * 50);
@@ -289,7 +289,7 @@ TEST(rate_of_a_proxy_counts_only_for_a_caller_without_its_own)
 	assert_int_equal(send_with_rate("0 x"), 400);
 }
 
-TEST(no_header_lifts_the_rate)
+TEST(forged_proxy_headers_do_not_bypass_the_write_rate_limit)
 {
 	expect_allowance(100);
 	begin("PUT", "/keys/a/1");
@@ -298,7 +298,7 @@ TEST(no_header_lifts_the_rate)
 	expect_refusal("1");
 }
 
-TEST(reload_and_second_token_of_a_name_give_no_new_allowance)
+TEST(tokens_of_one_name_share_a_rate_limit_that_survives_a_reload)
 {
 	expect_allowance(100);
 	set_tokens("ann write " SECRET " - writes=20\nann write " OTHER " a/ writes=20\n");
@@ -306,7 +306,7 @@ TEST(reload_and_second_token_of_a_name_give_no_new_allowance)
 		   {"PUT", "/keys/a/1", 429, NULL, OTHER_TOKEN});
 }
 
-TEST(callers_without_a_token_share_one_allowance)
+TEST(anonymous_callers_share_one_write_rate_limit)
 {
 	set_tokens("anyone write - a/ writes=1\nann write " SECRET " b/\n");
 	for (unsigned i = 0; i < 100; i++)
@@ -329,7 +329,7 @@ static enum ary_step open_narrowed(struct api_request *upload)
 	return ary_api_take(fixture->api, &upload->call, &line);
 }
 
-TEST(no_header_lifts_the_memory_quota_of_a_token_for_a_prefix)
+TEST(forged_proxy_headers_do_not_bypass_the_upload_memory_quota)
 {
 	static struct api_request uploads[8];
 
@@ -340,7 +340,7 @@ TEST(no_header_lifts_the_memory_quota_of_a_token_for_a_prefix)
 		api_request_release(&uploads[i]);
 }
 
-TEST(open_upload_gets_the_rate_of_a_reload)
+TEST(rate_limit_added_by_a_token_reload_throttles_a_running_upload)
 {
 	static struct api_request upload;
 	struct ary_bytes lines;

@@ -78,7 +78,7 @@ static enum ary_step wait_for_slices(struct api_fixture *fixture, int client_fd,
 	return step;
 }
 
-TEST(a_late_count_ends_with_its_client)
+TEST(delayed_key_count_is_aborted_if_its_client_has_disconnected)
 {
 	int closed_fd;
 

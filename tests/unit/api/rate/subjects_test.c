@@ -57,7 +57,7 @@ static void send_crowd(unsigned first, unsigned count)
 	}
 }
 
-TEST(crowd_is_bounded_and_displaces_no_higher_level_and_no_open_request)
+TEST(rate_table_is_bounded_and_never_evicts_throttled_or_active_callers)
 {
 	struct ary_subject *open = ary_subjects_enter(subjects, ary_bytes_of("open"), true);
 
@@ -69,7 +69,7 @@ TEST(crowd_is_bounded_and_displaces_no_higher_level_and_no_open_request)
 	assert_int_equal(atomic_fetch_sub(&open->requests, 2), 2);
 }
 
-TEST(user_and_token_of_one_name_are_two_subjects)
+TEST(jwt_user_and_token_with_the_same_name_have_separate_rate_buckets)
 {
 	struct ary_subject *user = ary_subjects_enter(subjects, ary_bytes_of("app.ann"), true);
 	struct ary_subject *token = ary_subjects_enter(subjects, ary_bytes_of("app.ann"), false);
@@ -79,7 +79,7 @@ TEST(user_and_token_of_one_name_are_two_subjects)
 	atomic_fetch_sub(&token->requests, 1);
 }
 
-TEST(changed_rate_gives_no_new_burst)
+TEST(changing_the_rate_limit_does_not_refill_the_burst)
 {
 	assert_int_equal(send_writes("ann", ARY_SUBJECTS_BURST, 20), 0);
 	assert_int_equal(send_writes("ann", 1, 1), 1000);
@@ -93,7 +93,7 @@ TEST(high_rate_has_a_burst_of_one_second)
 	assert_int_equal(send_writes("ann", 1, 5000), 1);
 }
 
-TEST(table_works_without_random_bytes)
+TEST(rate_table_tracks_callers_even_if_the_random_source_fails)
 {
 	ary_subjects_destroy(subjects);
 	fault_env_fail(faults, (struct fault){.kind = FAULT_RANDOM, .nth = 1});
@@ -103,7 +103,7 @@ TEST(table_works_without_random_bytes)
 	assert_int_equal(ary_subjects_count(subjects), 1000);
 }
 
-TEST(table_shrinks_and_grows_with_its_cap_and_keeps_the_higher_levels)
+TEST(rate_table_resizes_with_the_memory_limit_and_keeps_throttled_callers)
 {
 	assert_int_equal(send_writes("debtor", 299, 20), 0);
 	send_crowd(0, 5000);

@@ -18,7 +18,7 @@ static enum ary_status failure(unsigned http_status, const char *body, bool is_w
 	return status;
 }
 
-TEST(a_problem_gives_its_status_title_and_detail)
+TEST(problem_json_is_parsed_into_an_error_code_and_a_one_line_message)
 {
 	struct ary_error err;
 
@@ -37,7 +37,7 @@ TEST(a_problem_gives_its_status_title_and_detail)
 	assert_string_equal(err.text, "a b [2J: c ");
 }
 
-TEST(foreign_error_body_is_classified_by_its_status_code)
+TEST(error_body_that_is_not_problem_json_is_classified_by_its_http_status)
 {
 	static const char *const bodies[] = {
 		"",
@@ -76,7 +76,7 @@ static bool is_refusal(struct ary_bytes body)
 	return result;
 }
 
-TEST(error_that_reports_partial_work_is_not_a_refusal)
+TEST(error_body_with_partial_work_does_not_prove_that_nothing_was_written)
 {
 	static const char *const others[] = {
 		"{\"type\":\"/problems/no-space\",\"line\":2}",
@@ -92,7 +92,7 @@ TEST(error_that_reports_partial_work_is_not_a_refusal)
 }
 
 /* The part that is lost may report partial work. */
-TEST(truncated_error_body_is_not_a_refusal)
+TEST(truncated_error_body_does_not_prove_that_nothing_was_written)
 {
 	static const char body[] = "{\"type\":\"/problems/no-space\",\"status\":507,\"deleted\":3}";
 

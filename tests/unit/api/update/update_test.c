@@ -15,7 +15,7 @@ static void patch(struct api_fixture *fixture, struct api_request *request)
 	(void)api_request_send(fixture, request);
 }
 
-TEST(a_result_that_the_budget_cannot_hold_is_refused_before_it_is_stored)
+TEST(patch_whose_result_exceeds_the_memory_budget_is_refused_and_not_stored)
 {
 	struct api_fixture *fixture = *state;
 	struct ary_budget *budget = ary_api_flight_bytes(fixture->api);

@@ -47,7 +47,8 @@ TEST(token_for_a_longer_prefix_may_access_parent_folders)
 		   {"MKCOL", "/keys/a/b/", 403, NULL, API_TOKEN});
 }
 
-TEST_WITH(non_cache_store_gets_501_that_names_cache_bytes, api_fixture_setup, api_fixture_teardown)
+TEST_WITH(webdav_methods_get_501_with_a_hint_unless_in_cache_mode, api_fixture_setup,
+	  api_fixture_teardown)
 {
 	api_rows_allow(*state, "write", "");
 	API_EXPECT(*state, {"PROPFIND", "/keys/a/", 501, "--cache-bytes", API_TOKEN},

@@ -150,7 +150,7 @@ static void run(struct world *world)
 	sim_env_release(&world->sim);
 }
 
-TEST(power_failure_keeps_what_was_saved)
+TEST(backup_folder_keeps_all_saved_changes_after_a_power_failure)
 {
 	struct world world = {.failing_call = 0};
 
@@ -159,7 +159,7 @@ TEST(power_failure_keeps_what_was_saved)
 	assert_true(world.torn_tails > 0);
 }
 
-TEST(failed_call_and_power_failure_keep_what_was_saved)
+TEST(backup_folder_keeps_saved_changes_after_any_io_error_and_power_failure)
 {
 	for (unsigned call = 1;; call++) {
 		struct world world = {.failing_call = call};

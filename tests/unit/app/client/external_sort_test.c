@@ -40,7 +40,7 @@ static enum ary_status expect_next(void *context, const void *bytes)
 	return ARY_OK;
 }
 
-TEST(the_last_value_of_each_key_comes_in_order)
+TEST(sort_yields_the_last_value_per_key_in_order_in_memory_or_from_disk)
 {
 	static const uint64_t limits[] = {1 << 20, 0};
 	struct ary_external_sort sort = {.value_bytes = sizeof(struct value)};

@@ -59,7 +59,7 @@ static const char *repeat(struct ary_buf *buf, const char *before, char fill, si
 	return (const char *)buf->data;
 }
 
-TEST(dialects_give_the_same_keys)
+TEST(all_delimiter_quote_and_newline_dialects_parse_to_the_same_pairs)
 {
 	static const char *const texts[] = {
 		"key,value\na,\"1,5\"\nb,\n",
@@ -89,14 +89,14 @@ TEST(cells_keep_spaces_line_ends_and_inner_quotes)
 	READS("key,value\n#a,1\nkey,2\n", .lines = TEXT("#a", "1") TEXT("key", "2"));
 }
 
-TEST(options_choose_the_columns)
+TEST(key_and_value_options_select_columns_by_name)
 {
 	READS("Id,n\na,1\n", .key = "id", .value = "N", .lines = TEXT("a", "1"));
 	READS("key,n\na,1\n", .value = "n", .lines = TEXT("a", "1"));
 	READS("ID,id\na,1\n", .key = "ID", .value = "id", .lines = TEXT("a", "1"));
 }
 
-TEST(key_alone_stores_the_row_as_json_strings)
+TEST(key_option_without_value_option_stores_the_whole_row_as_json)
 {
 	READS("id;\"a\nb\"\n007;true\n", .key = "id",
 	      .lines = SET("007", "{\\\"id\\\":\\\"007\\\",\\\"a\\\\nb\\\":\\\"true\\\"}",
@@ -106,7 +106,7 @@ TEST(key_alone_stores_the_row_as_json_strings)
 	READS("word,count\nword,1\n", .key = "word");
 }
 
-TEST(title_and_other_columns_are_named_once)
+TEST(skipped_title_lines_and_extra_columns_are_reported_once)
 {
 	READS("\"Our\" keys;;\nkey;note;value\na;x;1,5\nb;y;\n", .lines = CLEAN,
 	      .omitted = "lines above the header: \"Our\" keys\nother columns: note\n");
@@ -133,7 +133,7 @@ TEST(ambiguous_header_is_refused)
 	READS("Name,Report\n\nname,age\n", .key = "name", .line = 3, .error = "second header");
 }
 
-TEST(malformed_row_is_refused_with_its_first_line)
+TEST(malformed_row_is_refused_with_its_line_number)
 {
 	READS("key,value\r\na,\"\r\n\n\"\rb\r\n", .line = 5, .error = "only 1 of the header's 2");
 	READS("sep=,\nkey,value\na,1,5\n", .line = 3, .error = "has 3 cells");
@@ -156,7 +156,7 @@ TEST(text_without_a_key_column_is_not_detected_as_csv)
 	assert_true(ary_csv_is_table(ary_bytes_of("id,n\n"), "id", NULL));
 }
 
-TEST(header_at_its_limits_is_found_and_beyond_them_is_not)
+TEST(header_row_is_found_only_within_the_line_and_byte_limits)
 {
 	const size_t spaces = ARY_CSV_HEADER_BYTES_MAX - strlen("key,value\n");
 	struct ary_buf buf = {.size = 0};
@@ -195,7 +195,7 @@ TEST(long_cell_takes_few_allocations)
 	ary_buf_release(&buf);
 }
 
-TEST(lack_of_memory_is_reported_or_harmless)
+TEST(csv_parser_reports_out_of_memory_or_gives_the_correct_result)
 {
 	bool has_failed = true;
 

@@ -55,7 +55,7 @@ static void expect_refused(const char *text, uint64_t line, const char *cause)
 	reading_release(&reading);
 }
 
-TEST(comments_and_empty_lines_give_nothing)
+TEST(comments_and_blank_lines_yield_no_keys)
 {
 	READS("");
 	READS("\n \t\r\n# A='\n #");
@@ -69,22 +69,22 @@ TEST(bare_values_are_trimmed_and_not_expanded)
 	READS("1a.b-c: d", "1a.b-c", "d");
 }
 
-TEST(export_is_skipped_only_before_a_name)
+TEST(export_keyword_is_skipped_only_before_a_variable_name)
 {
 	READS("export\tA=1\nexport =2\nexportA=3", "A", "1", "export", "2", "exportA", "3");
 }
 
-TEST(quotes_keep_spaces_hashes_and_lines)
+TEST(quoted_values_keep_spaces_hashes_and_newlines)
 {
 	READS("A=' #\nB=1 ' # 'c'\nC=`'\"`#\nD=\"\"", "A", " #\nB=1 ", "C", "'\"", "D", "");
 }
 
-TEST(only_double_quotes_have_escapes)
+TEST(backslash_escapes_are_decoded_only_in_double_quotes)
 {
 	READS("A=\"\\n\\r\\t\\\"\\\\n\"\nB='\\n'", "A", "\n\r\\t\\\"\\\n", "B", "\\n");
 }
 
-TEST(a_quote_after_a_backslash_closes_unless_a_later_one_does)
+TEST(escaped_quote_ends_the_value_unless_a_later_quote_can)
 {
 	READS("A='C:\\'\nB='D:\\'", "A", "C:\\", "B", "D:\\");
 	READS("A='b\\'\nc'", "A", "b\\'\nc");
@@ -110,7 +110,7 @@ TEST(syntax_that_dotenv_drops_or_guesses_is_refused_with_its_line)
 	expect_refused("#\u2028A=secret", 1, "U+2028");
 }
 
-TEST(an_endless_line_is_too_large)
+TEST(line_over_the_entry_size_limit_is_refused)
 {
 	struct ary_buf text = {.size = 0};
 	size_t size = ARY_READER_ENTRY_BYTES_MAX + 1;
@@ -122,7 +122,7 @@ TEST(an_endless_line_is_too_large)
 	ary_buf_release(&text);
 }
 
-TEST(only_a_leading_assignment_is_detected)
+TEST(dotenv_format_is_detected_only_if_the_text_begins_with_an_assignment)
 {
 	const char *others[] = {
 		"", "# A=1", "sep=;\nkey;value", "key,value\nA=1", "{\"A=\":1}", "A: b", "A", "="};
@@ -147,7 +147,7 @@ TEST(entries_that_sh_would_read_differently_are_not_written)
 	assert_int_equal(text.size, 0);
 }
 
-TEST(random_values_are_read_back)
+TEST(random_values_round_trip_through_the_dotenv_writer_and_parser)
 {
 	const char *chunks[] = {"a", "n", " ", "\n", "#", "=", "'", "\"", "`", "\\", "$", "\u2028"};
 	struct ary_buf text = {.size = 0}, lines = {.size = 0}, value = {.size = 0};

@@ -132,7 +132,7 @@ static int teardown(void **state)
 
 EACH(setup, teardown);
 
-TEST(files_come_depth_first_in_byte_order)
+TEST(import_reads_files_depth_first_in_byte_order)
 {
 	gives("");
 	put("in/b/z/y", "1\r\n");
@@ -144,7 +144,7 @@ TEST(files_come_depth_first_in_byte_order)
 	gives("..e=2\nb/a=3\nb/z/y=1\r\n\nc d=\n");
 }
 
-TEST(extension_and_content_decide_the_type)
+TEST(content_type_of_a_file_comes_from_its_extension_and_content)
 {
 	static const char *const cases[][3] = {
 		{"in/a.b.JSON", "{}", "application/json"},
@@ -162,7 +162,7 @@ TEST(extension_and_content_decide_the_type)
 	}
 }
 
-TEST(git_stores_and_fifos_are_skipped_and_named)
+TEST(import_skips_and_reports_git_folders_data_directories_and_fifos)
 {
 	put("in/.git/config", "secret");
 	put("in/data/logs/1.log", "secret");
@@ -178,7 +178,7 @@ TEST(git_stores_and_fifos_are_skipped_and_named)
 	fails_with("aryavarth export --dir in/data");
 }
 
-TEST(links_are_followed_only_inside)
+TEST(import_follows_only_symlinks_that_stay_inside_the_folder)
 {
 	char path[TMPDIR_PATH_BYTES];
 
@@ -194,7 +194,7 @@ TEST(links_are_followed_only_inside)
 	      "broken links: e\nbroken links: f\nlinks to a parent folder: g\n");
 }
 
-TEST(cycle_of_folders_ends)
+TEST(import_skips_symlinks_that_form_a_folder_cycle)
 {
 	put("in/a/x", "1");
 	put("in/b/y", "2");
@@ -204,7 +204,7 @@ TEST(cycle_of_folders_ends)
 	      "links to a folder within a linked folder: b/a/b\nb/a/x=1\nb/y=2\n");
 }
 
-TEST(config_map_gives_each_key_once)
+TEST(import_of_a_kubernetes_config_map_mount_yields_each_key_once)
 {
 	put("in/..2026_01/port", "80");
 	put("in/..2026_01/tls/mode", "on");
@@ -215,7 +215,7 @@ TEST(config_map_gives_each_key_once)
 	      "port=80\ntls/mode=on\n");
 }
 
-TEST(folder_that_becomes_a_link_is_not_followed)
+TEST(import_fails_if_a_folder_is_replaced_by_a_symlink_meanwhile)
 {
 	put("in/sub/a", "1");
 	put("in/sub/b", "2");
@@ -256,7 +256,7 @@ TEST(unreadable_file_is_an_error)
 	assert_non_null(strstr(run.error.text, "in/b: Permission denied"));
 }
 
-TEST(file_above_a_mebibyte_comes_in_parts)
+TEST(file_over_1_mib_is_imported_in_parts)
 {
 	char *text = memset(ary_alloc(PART + 2), 'x', PART);
 
@@ -283,7 +283,7 @@ TEST(file_above_the_largest_value_is_refused)
 	fails_with("a has more than 64 GiB");
 }
 
-TEST(file_that_shrinks_or_grows_is_an_error)
+TEST(import_fails_if_a_file_changes_size_while_it_is_read)
 {
 	for (int change = -1; change <= 1; change += 2) {
 		put_zeros("in/a", PART + 2);
@@ -294,7 +294,7 @@ TEST(file_that_shrinks_or_grows_is_an_error)
 	}
 }
 
-TEST(lack_of_memory_is_an_error)
+TEST(folder_import_reports_out_of_memory)
 {
 	bool has_failed = true;
 

@@ -25,7 +25,7 @@ static void expect_hint(const char *text, const char *hint)
 	assert_non_null(strstr(err.text, hint));
 }
 
-TEST(an_ordinary_object_is_json)
+TEST(ordinary_object_is_detected_as_plain_json)
 {
 	EXPECT("json", "// settings\n{`port`:80,`db`:{`key`:1,`value`:2},`name`:`cu");
 	EXPECT("json", "{`cmd`:`ls`,`header`:{`color`:1},`kvs`:[1]}");
@@ -41,7 +41,7 @@ TEST(key_option_selects_the_json_reader_for_json_input)
 	assert_string_equal(detect("id,name", true), "none");
 }
 
-TEST(exports_are_known_by_their_own_fields_also_if_cut)
+TEST(etcd_consul_and_cloudflare_exports_are_detected_even_if_truncated)
 {
 	EXPECT("etcd", "{`header`:{`revision`:1,`raft_term`:2}}");
 	EXPECT("etcd", "{`kvs`:[{`key`:`YQ==`,`mod_revision`:2,`value`:`Y");
@@ -62,13 +62,13 @@ TEST(ambiguous_input_is_refused_with_a_hint)
 	expect_hint("{`id`:1}\n{", "--key FIELD");
 }
 
-TEST(a_syntax_error_that_hides_the_format_is_named_but_a_cut_is_not)
+TEST(detection_reports_a_syntax_error_but_not_a_truncated_sample)
 {
 	expect_hint("[{`key`:`a`,\n`flags`:NaN,`value`:``}]", "line 2: not JSON at column 9");
 	expect_hint("[{`id`:tr", "--key FIELD");
 }
 
-TEST(a_mistyped_change_has_no_format)
+TEST(misspelled_change_record_is_not_detected_as_any_import_format)
 {
 	EXPECT("none", "{`CMD`:`Put`,`key`:`a`}");
 	EXPECT("none", "{`cmd`:`Rm`,`kye`:`a`}");
@@ -78,7 +78,7 @@ TEST(a_mistyped_change_has_no_format)
 	EXPECT("none", "[{`cmd`:`Put`,`key`:`a`,`value`:`b`,`base64`:true}]");
 }
 
-TEST(an_error_response_or_other_text_has_no_format)
+TEST(error_response_or_non_json_text_is_not_detected_as_any_import_format)
 {
 	EXPECT("none", "{`type`:`/problems/x`,`title`:`Unauthorized`,`status`:401,`id`:`1`}");
 	EXPECT("none", "{`error`:`denied`,`code`:7,`message`:`denied`}");

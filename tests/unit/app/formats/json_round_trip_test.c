@@ -111,7 +111,7 @@ static void expect_pairs(const struct ary_format *format, const char *value_name
 	json_decref(document);
 }
 
-TEST(random_pairs_are_read_back_from_each_format)
+TEST(random_pairs_round_trip_in_json_etcd_consul_and_cloudflare_formats)
 {
 	seed = number_from("ARYAVARTH_SEED", (uint64_t)time(NULL));
 	print_message("ARYAVARTH_SEED=%llu\n", (unsigned long long)seed);

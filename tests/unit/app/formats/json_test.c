@@ -10,7 +10,7 @@ static const struct options members = {ary_json_format, NULL, NULL};
 static const struct options records = {ary_json_format, "id", NULL};
 static const struct options pairs = {ary_json_format, "id", "v"};
 
-TEST(a_string_is_its_text_and_other_values_are_compact_json)
+TEST(strings_are_imported_as_text_and_other_values_as_compact_json)
 {
 	expect(members, "{`\\u00e4\\/`: `\\ud83d\\ude00 \\`\\n`}", TEXT("ä/", "😀 \\`\\n"), "");
 	expect(members, "{`a`:``,`b`:`{}`}", TEXT("a", "") TEXT("b", "{}"), "");
@@ -20,7 +20,7 @@ TEST(a_string_is_its_text_and_other_values_are_compact_json)
 	expect(members, " {}\n", "", "");
 }
 
-TEST(numbers_keep_their_digits)
+TEST(numbers_are_imported_verbatim_without_rounding)
 {
 	expect(members, "{`a`:[-0,1.10,1E+999]}", JSON("a", "[-0,1.10,1E+999]"), "");
 	expect(pairs, "{`id`:-123456789012345678901,`v`:1.0}",
@@ -40,7 +40,7 @@ TEST(a_lone_surrogate_is_refused_in_text_and_kept_in_json)
 	expect(records, "{`\\ud83d`:0,`id`:1}", JSON("1", "{\\`\\\\ud83d\\`:0,\\`id\\`:1}"), "");
 }
 
-TEST(records_come_in_arrays_or_on_lines)
+TEST(records_are_parsed_from_json_arrays_and_from_json_lines)
 {
 	const char *lines = JSON("1", "{\\`id\\`:1}") JSON("b", "{\\`id\\`:\\`b\\`}");
 
@@ -49,13 +49,13 @@ TEST(records_come_in_arrays_or_on_lines)
 	expect(records, "[{`id`: 1}][]\n[{`id`: `b`}]", lines, "");
 }
 
-TEST(a_value_field_is_stored_alone_and_the_others_are_named)
+TEST(value_option_stores_one_field_and_reports_the_others_as_skipped)
 {
 	expect(pairs, "{`x`:{`id`:2},`v`:`a`,`\\u0069d`:1}", TEXT("1", "a"), "other fields: x\n");
 	expect((struct options){ary_json_format, NULL, "v"}, "{`key`:1,`v`:2}", JSON("1", "2"), "");
 }
 
-TEST(a_record_without_a_usable_field_is_refused)
+TEST(record_with_a_missing_or_invalid_key_or_value_field_is_refused)
 {
 	expect_refusal(records, "[{`id`:1},\n{`ID`:2,`\\u001b`:0,\n`b`:3}]", 2,
 		       "no field `id`; its fields include `ID`, `b`");
@@ -95,7 +95,7 @@ TEST(a_syntax_error_has_its_line_and_column)
 	expect_refusal(members, "{}\n/* *\n", 2, "closing */");
 }
 
-TEST(a_markdown_fence_is_named)
+TEST(json_in_a_markdown_code_fence_is_refused_with_a_hint)
 {
 	struct reading reading = {.text = ary_bytes_of("```json\n{}\n```\n")};
 
@@ -110,7 +110,7 @@ TEST(a_truncated_file_is_refused)
 	expect_refusal_of_each_cut(records, "[{`id`: 1}, {`id`: 2}]");
 }
 
-TEST(the_limit_of_depth_is_exact)
+TEST(nesting_of_512_levels_is_accepted_and_513_is_refused)
 {
 	for (size_t extra = 0; extra < 2; extra++) {
 		const size_t arrays = ARY_JSON_STREAM_DEPTH_MAX - 1 + extra;
@@ -175,7 +175,7 @@ static enum ary_status read_generated(struct generator *input)
 	return status;
 }
 
-TEST(the_limit_of_an_entry_is_exact)
+TEST(entry_at_the_size_limit_is_read_and_one_byte_more_is_refused)
 {
 	enum { BLOCK_BYTES = 4096 };
 	char block[BLOCK_BYTES], tail[BLOCK_BYTES];
@@ -194,7 +194,7 @@ TEST(the_limit_of_an_entry_is_exact)
 	assert_int_equal(read_generated(&larger), ARY_TOO_LARGE);
 }
 
-TEST(a_long_line_needs_the_memory_of_one_entry)
+TEST(long_single_line_object_is_parsed_in_bounded_memory)
 {
 	struct generator input = {.head = "{",
 				  .middle = ary_bytes_of("\"a\":\"b\","),
@@ -206,7 +206,7 @@ TEST(a_long_line_needs_the_memory_of_one_entry)
 	assert_true(input.held_bytes <= 4096);
 }
 
-TEST(a_failed_read_keeps_its_status_and_yields_no_partial_value)
+TEST(read_error_is_returned_and_yields_no_partial_value)
 {
 	struct generator input = {.head = "{\"a\":12"};
 

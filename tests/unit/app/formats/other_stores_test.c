@@ -27,7 +27,7 @@ TEST(etcd_pairs_are_decoded_and_a_missing_value_is_empty)
 	expect(etcd, HEADER "}\n{`more`:false,`kvs`:[" PAIR "]}", TEXT("a", "b"), "");
 }
 
-TEST(etcd_leases_and_unknown_fields_are_named)
+TEST(etcd_import_skips_and_reports_leased_keys_and_unknown_fields)
 {
 	expect(etcd,
 	       "{`kvs`:[{`key`:`bA==`,`lease`:9212573559735750409},{`key`:`bQ==`,`lease`:`7`},"
@@ -49,7 +49,7 @@ TEST(a_partial_or_foreign_etcd_export_is_refused)
 	expect_refusal(etcd, "{`kvs`:[{`key`:`a`}]}", 1, "the key is not padded base64");
 }
 
-TEST(a_value_gets_its_type_by_content)
+TEST(imported_value_is_typed_as_json_text_or_binary_by_its_content)
 {
 	expect(consul, "[{`key`:`a`,`value`:`IFsxXQ==`}]", JSON("a", " [1]"), "");
 	expect(consul, "[{`key`:`a`,`value`:`W2Fd`}]", TEXT("a", "[a]"), "");
@@ -69,7 +69,7 @@ TEST(consul_flags_become_metadata)
 	expect_refusal(consul, "[{`key`:`a`,`flags`:18446744073709551616}]", 1, "`flags`");
 }
 
-TEST(consul_folders_namespaces_and_locks_are_named)
+TEST(consul_import_reports_dropped_folders_namespaces_and_locks)
 {
 	expect(consul, "[{`key`:`a/`,`value`:``},{`key`:`b/`,`value`:`Yg==`}]", TEXT("b/", "b"),
 	       "folder entries: a/\n");
@@ -90,7 +90,7 @@ TEST(a_malformed_consul_entry_is_refused)
 	expect_refusal(consul, "[`a`]", 1, "not a JSON object");
 }
 
-TEST(a_cloudflare_value_is_base64_only_if_it_says_so)
+TEST(cloudflare_value_is_decoded_only_if_its_base64_flag_is_true)
 {
 	expect(cloudflare, "[{`key`:`a`,`value`:`Yg==`,`base64`:true},{`name`:`c`,`value`:`Yg==`}]",
 	       TEXT("a", "b") TEXT("c", "Yg=="), "");
@@ -98,7 +98,7 @@ TEST(a_cloudflare_value_is_base64_only_if_it_says_so)
 	expect_refusal(cloudflare, PUT("`base64`:`true`"), 1, "true or false");
 }
 
-TEST(a_cloudflare_expiry_is_kept_unless_it_has_passed)
+TEST(cloudflare_import_keeps_expiry_times_and_skips_expired_keys)
 {
 	expect(cloudflare, PUT("`expiration`:2000000000"), "", "expired keys: a\n");
 	expect(cloudflare, PUT("`expiration`:2000000000.125"),
@@ -115,7 +115,7 @@ TEST(a_cloudflare_expiry_is_kept_unless_it_has_passed)
 	expect_refusal(cloudflare, PUT("`expiration_ttl`:0"), 1, "above 0");
 }
 
-TEST(cloudflare_metadata_is_kept_as_far_as_it_fits)
+TEST(cloudflare_import_keeps_valid_metadata_and_reports_the_rest)
 {
 	expect(cloudflare, PUT("`metadata`:{`Z`:`x`,`by`:`Zoë`,`a b`:1,`z`:2,`n`:[1, 2.0]}"),
 	       TEXT_WITH("a", "b", "`meta`:{`n`:`[1,2.0]`,`z`:`x`}"),
@@ -125,7 +125,7 @@ TEST(cloudflare_metadata_is_kept_as_far_as_it_fits)
 	expect(cloudflare, PUT("`metadata`:`ë`"), TEXT("a", "b"), UNFIT "a (metadata)\n");
 }
 
-TEST(the_limit_of_metadata_is_exact)
+TEST(cloudflare_metadata_one_byte_over_the_limit_is_dropped_and_reported)
 {
 	const int digits = ARY_META_BYTES_MAX - (int)strlen("{`m`:``}");
 	char text[ARY_META_BYTES_MAX + 128], line[sizeof(text)];
@@ -137,13 +137,13 @@ TEST(the_limit_of_metadata_is_exact)
 	expect(cloudflare, text, TEXT("a", "b"), UNFIT "a (m)\n");
 }
 
-TEST(the_remote_and_local_outputs_of_bulk_get_are_read)
+TEST(remote_and_local_output_of_wrangler_bulk_get_is_imported)
 {
 	expect(cloudflare, "{`a`:`b`,`x`:null}\n\nSuccess!\n{`c`:{`value`:`d`},`y`:{`value`:null}}",
 	       TEXT("a", "b") TEXT("c", "d"), "keys without a value: x\nkeys without a value: y\n");
 }
 
-TEST(a_cloudflare_file_without_clear_pairs_is_refused)
+TEST(cloudflare_file_without_values_or_with_ambiguous_keys_is_refused)
 {
 	expect_refusal(cloudflare, "[{`name`:`a`,`expiration`:1}]", 1, "wrangler kv bulk get");
 	expect_refusal(cloudflare, "[`a`]", 1, "wrangler kv bulk get");

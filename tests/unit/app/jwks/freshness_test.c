@@ -6,7 +6,7 @@
 #include "lib/settings.h"
 #include "lib/test.h"
 
-TEST(max_age_is_clamped_to_the_bounds)
+TEST(jwks_cache_time_follows_max_age_clamped_between_10_s_and_1_hour)
 {
 	static const struct {
 		const char *cache_control, *age;
@@ -40,7 +40,7 @@ TEST(max_age_is_clamped_to_the_bounds)
 	}
 }
 
-TEST(random_cache_control_stays_within_the_bounds)
+TEST(jwks_cache_time_stays_within_its_bounds_for_random_cache_control)
 {
 	static const char *const words[] = {"max-age", "=", ",", "\"",		" ",	   ";",
 					    "\\",      "0", "7", "99999999999", "no-cache"};

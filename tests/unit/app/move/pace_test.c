@@ -22,20 +22,20 @@ static enum ary_pace_choice choose_after(const uint64_t *rounds_ms)
 	return choice;
 }
 
-TEST(a_shrinking_backlog_is_copied_until_it_is_short)
+TEST(shard_move_keeps_copying_a_shrinking_backlog_and_cuts_over_once_short)
 {
 	assert_int_equal(choose_after((uint64_t[]){1000, 0}), ARY_PACE_GIVE_AWAY);
 	assert_int_equal(choose_after((uint64_t[]){60000, 20000, 6000, 1001, 300, 0}),
 			 ARY_PACE_GIVE_AWAY);
 }
 
-TEST(two_rounds_without_progress_pause_writes)
+TEST(shard_move_cuts_over_after_two_copy_rounds_without_progress)
 {
 	assert_int_equal(choose_after((uint64_t[]){4000, 3001, 0}), ARY_PACE_GIVE_AWAY);
 	assert_int_equal(choose_after((uint64_t[]){4000, 3000, 30000, 0}), ARY_PACE_GIVE_AWAY);
 }
 
-TEST(a_pause_ends_at_its_limit)
+TEST(shard_move_gives_up_if_its_write_pause_exceeds_the_limit)
 {
 	struct ary_pace pace = {.pause_ms_max = PAUSE_MS_MAX};
 

@@ -38,7 +38,7 @@ static void expect_refused(uint64_t command, const char *text, const char *named
 	assert_non_null(strstr(err.text, named));
 }
 
-TEST(defaults_are_the_documented_ones)
+TEST(serve_without_options_gets_the_default_directory_address_and_limits)
 {
 	struct ary_config config;
 
@@ -88,7 +88,7 @@ TEST(every_default_is_accepted_as_a_flag)
 }
 
 /* A script passes an empty word if its variable is not set. */
-TEST(empty_flag_does_not_switch_tokens_off)
+TEST(empty_value_of_tokens_dir_or_exec_is_refused)
 {
 	expect_refused(ARY_FOR_SERVE, "--tokens=", "--tokens needs a value");
 	expect_refused(ARY_FOR_SERVE, "--dir=", "--dir needs a value");
@@ -149,14 +149,14 @@ TEST(flag_overrides_environment_which_overrides_default)
 	unsetenv("ARYAVARTH_ROTATE_BYTES");
 }
 
-TEST(bad_variable_is_named)
+TEST(invalid_environment_variable_is_refused_by_name)
 {
 	setenv("ARYAVARTH_ROTATE_BYTES", "many", 1);
 	expect_refused(ARY_FOR_SET, "k v", "ARYAVARTH_ROTATE_BYTES");
 	unsetenv("ARYAVARTH_ROTATE_BYTES");
 }
 
-TEST(variable_of_another_command_is_not_looked_at)
+TEST(environment_variables_that_do_not_apply_to_the_command_are_ignored)
 {
 	struct ary_config config;
 
@@ -169,7 +169,7 @@ TEST(variable_of_another_command_is_not_looked_at)
 	unsetenv("ARYAVARTH_PREFIX");
 }
 
-TEST(options_may_stand_anywhere)
+TEST(options_are_accepted_before_and_between_positional_arguments)
 {
 	struct ary_config config;
 
@@ -195,7 +195,7 @@ TEST(two_dashes_end_the_options)
 	ary_config_release(&config);
 }
 
-TEST(last_of_a_repeated_option_counts)
+TEST(last_value_of_a_repeated_option_wins)
 {
 	struct ary_config config;
 
@@ -246,7 +246,7 @@ TEST(unknown_option_or_invalid_value_is_refused_by_name)
 	expect_refused(ARY_FOR_SERVE, "--log-level loud", "--log-level");
 }
 
-TEST(lists_of_origins_and_names_are_taken)
+TEST(valid_cors_origin_and_host_name_lists_are_accepted)
 {
 	static const char *const texts[] = {
 		"--cors-origin=",
@@ -335,7 +335,7 @@ TEST(health_has_its_own_default_server_and_timeout)
 	unsetenv("ARYAVARTH_TLS_CA");
 }
 
-TEST(an_address_without_a_default_may_be_missing)
+TEST(probe_listen_is_unset_by_default_and_accepts_a_bare_port)
 {
 	struct ary_config config;
 
@@ -348,7 +348,7 @@ TEST(an_address_without_a_default_may_be_missing)
 	ary_config_release(&config);
 }
 
-TEST(refused_address_is_not_echoed)
+TEST(error_for_an_invalid_server_url_does_not_echo_its_password)
 {
 	struct ary_config config;
 	struct ary_error err;
@@ -385,7 +385,7 @@ TEST(every_option_is_for_some_command)
 		assert_int_not_equal(options[i].commands & bits, 0);
 }
 
-TEST(a_ttl_may_be_none)
+TEST(ttl_option_parses_none_as_no_expiry)
 {
 	struct ary_config config;
 
@@ -396,7 +396,7 @@ TEST(a_ttl_may_be_none)
 	expect_refused(ARY_FOR_SET, "--ttl never k v", "or none");
 }
 
-TEST(only_a_number_after_the_key_of_set_or_incr_may_begin_with_a_dash)
+TEST(negative_number_is_an_argument_only_after_the_key_of_set_or_incr)
 {
 	struct ary_config config;
 

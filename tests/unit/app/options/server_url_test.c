@@ -33,7 +33,7 @@ TEST(trailing_slashes_are_stripped)
 	expect_base("http://host:65535/a%20b", "http://host:65535/a%20b");
 }
 
-TEST(a_host_and_port_are_enough)
+TEST(address_without_a_scheme_or_host_defaults_to_http_and_loopback)
 {
 	expect_base("127.0.0.1:8080", "http://127.0.0.1:8080");
 	expect_base("localhost:8080/", "http://localhost:8080");
@@ -197,7 +197,7 @@ TEST(an_address_without_credentials_gets_the_first_password_of_its_list)
 		    "http://a=x,y http://b=x,y http://c=z http://d=x,y ");
 }
 
-TEST(the_default_token_gives_way_to_any_password)
+TEST(password_in_a_url_overrides_the_default_token)
 {
 	struct ary_server_url own;
 	struct ary_server_url other;

@@ -36,7 +36,7 @@ static void merge_during_acquisition(struct store_test *test, struct ary_record 
 	ary_buf_release(&scratch);
 }
 
-TEST(a_lock_that_is_acquired_during_a_merge_stays)
+TEST(merge_restore_does_not_overwrite_a_concurrently_acquired_lock)
 {
 	struct store_test *test = *state;
 	const struct ary_record release = {.op = ARY_OP_RM};

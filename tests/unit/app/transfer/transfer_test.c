@@ -56,7 +56,7 @@ static void answer(void *context, const struct stub_request *request, struct stu
 		     "");
 }
 
-TEST(each_new_connection_looks_up_the_name)
+TEST(each_new_connection_repeats_the_dns_lookup)
 {
 	const struct ary_transfer_request request = {.method = ARY_GET, .path = "/"};
 	struct stub *stub = stub_start(answer, NULL);
@@ -76,7 +76,7 @@ TEST(each_new_connection_looks_up_the_name)
 	stub_end(stub);
 }
 
-TEST(a_timeout_ends_the_wait_for_a_name)
+TEST(request_times_out_during_a_slow_dns_lookup)
 {
 	const struct ary_transfer_request request = {.method = ARY_GET, .path = "/"};
 	struct ary_transfer transfer = {.curl = NULL};
@@ -108,7 +108,7 @@ static void answer_and_close(void *context, const struct stub_request *request,
 	reply->closes = true;
 }
 
-TEST(a_write_avoids_a_closed_connection)
+TEST(write_reconnects_if_the_server_closed_the_idle_connection)
 {
 	const struct ary_transfer_request request = {.method = ARY_DELETE, .path = "/"};
 	struct stub *stub = stub_start(answer_and_close, NULL);
@@ -173,7 +173,7 @@ static unsigned count_pings(bool has_timeout_flag)
 	return atomic_load(&pings);
 }
 
-TEST(pings_prolong_only_the_default_timeout)
+TEST(liveness_pings_extend_the_default_timeout_but_not_an_explicit_one)
 {
 	assert_int_equal(count_pings(false), 2);
 	assert_int_equal(count_pings(true), 0);
@@ -189,7 +189,7 @@ static bool end_lookup(void *context)
 	return false;
 }
 
-TEST(a_prefetch_outlasts_the_timeout)
+TEST(dns_prefetch_waits_for_the_lookup_beyond_the_request_timeout)
 {
 	struct ary_endpoint server;
 	bool has_ended = false;

@@ -22,7 +22,7 @@ static enum ary_status append(struct ary_raft *raft, struct ary_raft_message mes
 	return ary_raft_receive(raft, 0, &message, NULL);
 }
 
-TEST(only_a_changed_election_timeout_moves_the_election)
+TEST(election_timer_is_reset_only_if_the_timeout_value_changes)
 {
 	struct stub_node node = {.term = 1, .last = 1, .committed = 1};
 	struct ary_raft *raft = stub_driver_start(&node, ARY_MEMBER_VOTER);
@@ -61,7 +61,7 @@ TEST(entries_stay_committed_after_a_heartbeat_at_an_earlier_seq)
 }
 
 /* The node learns that its promotion is committed only from the message with the next change. */
-TEST(promotion_survives_the_truncation_of_the_next_change)
+TEST(node_stays_a_voter_if_a_later_membership_change_is_truncated)
 {
 	struct stub_node node = {.may_truncate = true, .term = 1, .last = 1, .committed = 1};
 	struct ary_raft *raft = stub_driver_start(&node, ARY_MEMBER_STANDBY);
@@ -79,7 +79,7 @@ TEST(promotion_survives_the_truncation_of_the_next_change)
 	ary_raft_stop(raft);
 }
 
-TEST(snapshot_is_repeated_soon_after_a_further_trim)
+TEST(leader_soon_sends_a_newer_snapshot_after_trimming_its_log_again)
 {
 	struct stub_node node = {.term = 1, .last = 10, .committed = 10};
 	struct ary_raft *raft = stub_driver_start(&node, ARY_MEMBER_VOTER);
@@ -102,7 +102,7 @@ TEST(snapshot_is_repeated_soon_after_a_further_trim)
 	ary_raft_stop(raft);
 }
 
-TEST(transfer_to_a_lagging_voter_blocks_no_writes)
+TEST(leadership_transfer_blocks_writes_only_if_the_target_has_caught_up)
 {
 	struct stub_node node = {.term = 1, .last = 1, .committed = 1};
 	struct ary_raft *raft = stub_driver_start(&node, ARY_MEMBER_VOTER);

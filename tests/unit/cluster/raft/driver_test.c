@@ -102,7 +102,7 @@ static void send_timelines(struct ary_store *store, struct ary_job *job)
 	(void)ary_divergence_send_timelines(cluster, PEER, 1);
 }
 
-TEST(timelines_wait_for_the_term_record)
+TEST(leader_sends_its_timeline_list_only_after_logging_its_term_record)
 {
 	cluster->vote.term = TERM + 1;
 	on_commit_thread(send_timelines, NULL);
@@ -135,7 +135,7 @@ static void count_chunks(struct ary_store *store, struct ary_job *job)
 	}
 }
 
-TEST(configuration_entry_is_read_alone)
+TEST(log_read_returns_a_membership_entry_in_a_chunk_of_its_own)
 {
 	size_t count = 0;
 

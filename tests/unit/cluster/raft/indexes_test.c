@@ -38,7 +38,7 @@ static int teardown(void **state)
 
 EACH(setup, teardown);
 
-TEST(without_a_jump_each_index_is_its_seq)
+TEST(raft_index_equals_the_revision_in_a_log_without_jumps)
 {
 	const struct ary_indexes none = {.count = 0};
 
@@ -47,7 +47,7 @@ TEST(without_a_jump_each_index_is_its_seq)
 	assert_int_equal(ary_indexes_seq(&none, ARY_SEQ_MAX), ARY_SEQ_MAX);
 }
 
-TEST(a_received_jump_is_one_entry)
+TEST(received_revision_jump_counts_as_one_raft_entry)
 {
 	const struct ary_raft_message jump = {.kind = ARY_RAFT_APPEND_ENTRIES,
 					      .seq = FIRST + 2,
@@ -61,7 +61,7 @@ TEST(a_received_jump_is_one_entry)
 	assert_int_equal(indexed.rejected, 0);
 }
 
-TEST(a_sent_count_is_the_distance_in_seqs)
+TEST(outgoing_append_converts_its_raft_indexes_and_count_to_revisions)
 {
 	struct ary_raft_message append = {.kind = ARY_RAFT_APPEND_ENTRIES,
 					  .seq = 9,
@@ -74,7 +74,7 @@ TEST(a_sent_count_is_the_distance_in_seqs)
 	assert_int_equal(append.committed, FIRST);
 }
 
-TEST(a_follower_whose_log_ends_in_a_gap_lacks_the_jump)
+TEST(follower_revision_inside_a_jump_maps_to_the_index_before_the_jump)
 {
 	static const uint64_t rows[][2] = {
 		{10, 10}, {11, 10}, {FIRST - 1, 10}, {FIRST, 11}, {FIRST + 3, 13}, {SECOND, 14},
@@ -91,7 +91,7 @@ TEST(a_follower_whose_log_ends_in_a_gap_lacks_the_jump)
 	}
 }
 
-TEST(a_rejection_repeats_the_seq_of_the_leader)
+TEST(append_rejection_echoes_the_revision_that_the_leader_sent)
 {
 	const struct ary_raft_message append = {.kind = ARY_RAFT_APPEND_ENTRIES, .seq = 12};
 	struct ary_raft_message result = {.kind = ARY_RAFT_APPEND_ENTRIES_RESULT,
@@ -154,7 +154,7 @@ static bool is_translated(const struct log *log)
 	       is_pair(log, log->seqs[log->last] + 3, base + log->last + 3);
 }
 
-TEST(random_logs_have_dense_indexes)
+TEST(revisions_of_random_logs_with_jumps_map_to_consecutive_raft_indexes)
 {
 	uint64_t first = number_from("ARYAVARTH_SEED", 1);
 
@@ -171,7 +171,7 @@ TEST(random_logs_have_dense_indexes)
 	}
 }
 
-TEST(trim_forgets_old_jumps_and_keeps_their_seqs_below_the_rest)
+TEST(trim_drops_old_jumps_and_old_revisions_still_map_to_lower_indexes)
 {
 	enum { JUMPS = 50 };
 	struct ary_indexes indexes = {.count = 0};

@@ -78,7 +78,7 @@ static void run(struct sim_cluster_options options, uint64_t histories,
 	assert_true(stats->counts[SIM_READS] >= before.counts[SIM_READS] + histories);
 }
 
-TEST(nodes_agree_and_catch_up)
+TEST(simulated_clusters_stay_consistent_and_converge_after_random_faults)
 {
 	static const struct {
 		struct sim_cluster_options options;

@@ -22,7 +22,7 @@ static struct ary_raft *start(struct stub_node *node)
 	return stub_driver_start(node, ARY_MEMBER_VOTER);
 }
 
-TEST(new_leader_waits_until_its_term_has_begun)
+TEST(new_leader_accepts_writes_only_after_committing_an_entry_of_its_term)
 {
 	struct stub_node node = {.term = 1, .last = 1, .committed = 1};
 	struct ary_raft *consensus = start(&node);
@@ -48,7 +48,7 @@ TEST(new_leader_waits_until_its_term_has_begun)
 	ary_raft_stop(consensus);
 }
 
-TEST(earlier_leader_learns_where_the_log_ends)
+TEST(append_of_a_stale_leader_is_rejected_with_the_term_and_last_index)
 {
 	struct stub_node node = {.term = 1, .last = 1, .committed = 1};
 	struct ary_raft *consensus = start(&node);
@@ -67,7 +67,7 @@ TEST(earlier_leader_learns_where_the_log_ends)
 }
 
 /* The votes are for a candidate. This node is no longer one, or has restarted. */
-TEST(late_votes_begin_no_term)
+TEST(late_pre_vote_grant_does_not_raise_the_term_of_a_follower)
 {
 	struct stub_node node = {.term = 1, .last = 1, .committed = 1};
 	struct ary_raft *consensus = start(&node);
@@ -84,7 +84,7 @@ TEST(late_votes_begin_no_term)
 }
 
 /* The other nodes get time for an election. If none of them wins, this node becomes the leader. */
-TEST(a_node_that_defers_is_elected_last)
+TEST(node_that_defers_its_election_waits_at_least_four_election_timeouts)
 {
 	struct stub_node node = {.term = 1, .last = 1, .committed = 1};
 	struct ary_raft *consensus = start(&node);
@@ -167,7 +167,7 @@ TEST(candidate_learns_a_higher_term_from_its_pre_vote)
 	ary_raft_stop(voter);
 }
 
-TEST(node_that_defers_votes_once_the_leader_is_silent)
+TEST(node_that_defers_its_election_still_votes_once_the_leader_is_silent)
 {
 	struct stub_node node = {.term = 1, .last = 1, .committed = 1};
 	struct ary_raft *consensus = start(&node);
@@ -187,7 +187,7 @@ TEST(node_that_defers_votes_once_the_leader_is_silent)
 	ary_raft_stop(consensus);
 }
 
-TEST(node_without_a_vote_forgets_a_silent_leader)
+TEST(non_voter_forgets_a_silent_leader_and_starts_no_election)
 {
 	static const enum ary_member_role roles[] = {ARY_MEMBER_LEARNER, ARY_MEMBER_STANDBY};
 
@@ -207,7 +207,7 @@ TEST(node_without_a_vote_forgets_a_silent_leader)
 }
 
 /* STUB_OTHER has the entry that promotes this node, and no quorum without it. */
-TEST(standby_that_is_asked_votes_and_stays_a_standby)
+TEST(standby_grants_a_vote_if_the_leader_is_silent_but_never_campaigns)
 {
 	struct stub_node node = {.term = 1, .last = 1, .committed = 1};
 	struct ary_raft *consensus = stub_driver_start(&node, ARY_MEMBER_STANDBY);
@@ -245,7 +245,7 @@ TEST(restarted_leader_sends_a_snapshot_before_it_commits)
 	ary_raft_stop(consensus);
 }
 
-TEST(rolled_back_follower_still_gets_entries)
+TEST(leader_keeps_sending_entries_to_a_follower_whose_log_went_back)
 {
 	struct stub_node node = {.term = 1, .last = 5, .committed = 5};
 	struct ary_raft *consensus = start(&node);
@@ -266,7 +266,7 @@ TEST(rolled_back_follower_still_gets_entries)
 	ary_raft_stop(consensus);
 }
 
-TEST(conflicting_follower_names_its_commit_index)
+TEST(follower_rejects_a_conflicting_append_with_its_commit_index_as_hint)
 {
 	struct stub_node node = {.term = 1, .last = 1000, .committed = 10};
 	struct ary_raft *consensus = start(&node);

@@ -106,7 +106,7 @@ TEST(leader_replicates_beyond_32_bit_indexes)
 }
 
 /* At 40 bytes for each entry, this start would need 500 GB. */
-TEST(start_remembers_the_last_two_billion_entries)
+TEST(restarted_leader_sends_a_snapshot_only_for_a_lag_over_2_billion_entries)
 {
 	assert_false(gets_snapshot(3 * WRAP, 0, 3 * WRAP - WRAP / 2));
 	assert_true(gets_snapshot(3 * WRAP, 0, 3 * WRAP - WRAP / 2 - 1));
@@ -119,7 +119,7 @@ TEST(only_a_follower_that_lacks_a_trimmed_entry_gets_a_snapshot)
 	assert_true(gets_snapshot(1000, 500, 499));
 }
 
-TEST(start_refuses_a_log_whose_numbers_contradict_each_other)
+TEST(raft_start_refuses_inconsistent_base_commit_and_last_indexes)
 {
 	static const struct ary_term_run run = {.first = 2, .term = 1};
 	static const struct ary_replicated_log logs[] = {
@@ -146,7 +146,7 @@ TEST(start_refuses_a_log_whose_numbers_contradict_each_other)
 	}
 }
 
-TEST(follower_acknowledges_what_it_has_trimmed)
+TEST(follower_answers_an_append_of_trimmed_entries_with_its_commit_index)
 {
 	struct stub_node node = {.term = 1, .last = 1000, .committed = 900};
 	struct ary_raft *consensus = stub_driver_start(&node, ARY_MEMBER_VOTER);

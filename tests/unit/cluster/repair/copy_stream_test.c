@@ -152,7 +152,7 @@ static void hold(size_t number, size_t bytes, size_t wrong)
 	content[wrong] ^= 1;
 }
 
-TEST(random_files_are_kept_up_to_the_first_wrong_block)
+TEST(resumed_copy_reuses_existing_files_up_to_their_first_wrong_block)
 {
 	uint64_t first = number_from("ARYAVARTH_SEED", 1);
 
@@ -176,7 +176,7 @@ TEST(random_files_are_kept_up_to_the_first_wrong_block)
 	}
 }
 
-TEST(a_long_file_is_confirmed_in_several_frames)
+TEST(resumed_copy_reuses_all_of_a_long_partly_received_file)
 {
 	size_t bytes = sizeof(content) - BLOCK;
 
@@ -265,7 +265,7 @@ static void send_random_frames(struct ary_copy_stream *stream, int fd, enum ary_
 	ary_net_shutdown_write(fd);
 }
 
-TEST(random_frames_complete_no_copy)
+TEST(copy_receiver_fails_on_random_frames)
 {
 	const struct ary_copy_frame plan = {.kind = ARY_FRAME_COPY_PLAN, .first = BLOCK};
 	uint64_t first = number_from("ARYAVARTH_SEED", 1);

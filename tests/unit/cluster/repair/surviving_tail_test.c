@@ -566,7 +566,7 @@ static bool has_met_jumps(const struct stats *stats)
 	return SANITIZED || (stats->jumps_added > 0 && stats->jumps_replaced > 0);
 }
 
-TEST(damaged_node_keeps_what_it_has_confirmed)
+TEST(repair_of_a_damaged_node_keeps_the_entries_that_it_acknowledged)
 {
 	uint64_t stores = number_from("ARYAVARTH_HEALINGS", HEALINGS / one_in());
 	uint64_t seed = number_from("ARYAVARTH_SEED", (uint64_t)time(NULL) * 1000000);

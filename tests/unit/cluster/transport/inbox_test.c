@@ -200,7 +200,7 @@ static void finish_first(void *context)
 	ary_inbox_finish(&inbox, ary_inbox_take(&inbox));
 }
 
-TEST(a_receiver_waits_unless_the_inbox_is_stalled)
+TEST(receiver_blocks_on_a_full_inbox_but_fails_at_once_after_a_timeout)
 {
 	enum { HOUR_MS = 3600000 };
 	struct ary_thread thread = {0};
@@ -216,7 +216,7 @@ TEST(a_receiver_waits_unless_the_inbox_is_stalled)
 	ary_thread_join(&thread);
 }
 
-TEST(pings_do_not_split_entries_and_keep_their_flags)
+TEST(pings_between_appends_are_merged_into_them_with_their_flags)
 {
 	struct ary_inbound_message *pings[] = {make(3, 0, 3), make(3, 0, 3)};
 
@@ -249,7 +249,7 @@ TEST(ping_is_not_merged_with_a_commit_hint)
 	expect(4, "", 4);
 }
 
-TEST(heartbeats_do_not_pile_up)
+TEST(inbox_refuses_heartbeats_beyond_its_memory_cap)
 {
 	uint64_t room = limit_memory();
 	struct ary_inbound_message *last = make(4, 0, 3);

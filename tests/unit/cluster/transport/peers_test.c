@@ -226,7 +226,7 @@ TEST(control_frames_overtake_a_blocked_data_channel)
 }
 
 /* No frame may overtake one that is queued, or that the thread of the connection is sending. */
-TEST(frames_that_are_sent_at_once_keep_their_order)
+TEST(directly_sent_and_queued_frames_arrive_in_order)
 {
 	enum { FRAMES = 4000, QUEUED_ONE_IN = 100 };
 	struct node nodes[NODES] = {{.stage = STAGE_NONE}, {.stage = STAGE_NONE}};
@@ -281,7 +281,7 @@ static struct ary_shared_frames *make_tailed_frame(size_t size, struct ary_segme
 	return frames;
 }
 
-TEST(a_tail_is_sent_unless_the_log_was_truncated)
+TEST(frame_streamed_from_the_log_file_is_dropped_if_the_log_was_truncated)
 {
 	struct node nodes[NODES] = {{.stage = STAGE_NONE}, {.stage = STAGE_NONE}};
 	struct ary_buf lines = make_frame(ARY_FRAME_RAFT, 100000);
@@ -317,7 +317,7 @@ TEST(a_tail_is_sent_unless_the_log_was_truncated)
 }
 
 /* The other node reads nothing, so there is no room for a reply. */
-TEST(a_node_hears_of_lost_replies)
+TEST(peer_is_told_of_frames_lost_to_a_full_send_queue)
 {
 	enum { QUEUED_FRAMES = (96 << 20) / LARGE_BYTES };
 	struct node nodes[NODES] = {{.stage = STAGE_NONE}, {.stage = STAGE_PAUSES}};
@@ -344,7 +344,7 @@ TEST(a_node_hears_of_lost_replies)
 		ary_peers_stop(nodes[i].peers);
 }
 
-TEST(replies_survive_a_new_connection)
+TEST(no_write_reply_is_lost_when_the_sender_reconnects)
 {
 	enum { REPLIES = 2000, RENEWALS = 20 };
 	struct node nodes[NODES] = {{.stage = STAGE_NONE}, {.stage = STAGE_NONE}};
@@ -442,7 +442,7 @@ static bool is_handled_when_overtaken(enum ary_frame_kind kind)
 	return atomic_load(&node.failed_reads) == 0;
 }
 
-TEST(an_overtaken_frame_is_dropped_unless_it_is_a_reply)
+TEST(frame_of_a_replaced_connection_is_dropped_unless_it_is_a_write_reply)
 {
 	assert_false(is_handled_when_overtaken(ARY_FRAME_WRITE));
 	assert_false(is_handled_when_overtaken(ARY_FRAME_RAFT));
@@ -500,7 +500,7 @@ static void pause_and_forget(struct node *node, size_t peer)
 	assert_int_equal(node->forgotten, before + 1);
 }
 
-TEST(a_full_table_says_so_until_a_peer_is_forgotten)
+TEST(adding_a_peer_to_a_full_table_fails_until_another_is_removed)
 {
 	struct node node = {.stage = STAGE_NONE};
 	struct ary_error err;

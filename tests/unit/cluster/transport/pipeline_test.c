@@ -54,7 +54,7 @@ static void probe_and_send(void)
 	ary_pipeline_add(&pipeline, LAST, TERM, 1, 0);
 }
 
-TEST(only_the_result_of_the_probe_releases_entries)
+TEST(replication_starts_only_after_the_follower_acknowledges_the_probe)
 {
 	acknowledge(MATCH - 1);
 	ary_pipeline_note_result(&pipeline,
@@ -64,7 +64,7 @@ TEST(only_the_result_of_the_probe_releases_entries)
 	assert_true(ary_pipeline_is_sending(&pipeline));
 }
 
-TEST(slow_entries_are_sent_once)
+TEST(unacknowledged_entries_are_not_resent_on_a_slow_live_connection)
 {
 	probe_and_send();
 	now_ms += 3600000;
@@ -94,7 +94,7 @@ TEST(dropped_entries_are_resent_at_once_and_then_after_a_backoff)
 	assert_false(ary_pipeline_is_sending(&pipeline));
 }
 
-TEST(a_link_that_breaks_three_times_is_stuck_until_entries_arrive)
+TEST(follower_counts_as_stuck_after_three_broken_sends_until_it_acknowledges)
 {
 	for (int i = 0; i < 3; i++) {
 		assert_false(ary_pipeline_is_stuck(&pipeline));
@@ -110,7 +110,7 @@ TEST(a_link_that_breaks_three_times_is_stuck_until_entries_arrive)
 	assert_false(ary_pipeline_is_stuck(&pipeline));
 }
 
-TEST(reconnects_without_entries_in_flight_are_harmless)
+TEST(reconnects_without_entries_in_flight_do_not_stop_replication)
 {
 	for (; connection < 10; connection++)
 		want();

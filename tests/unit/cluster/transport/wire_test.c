@@ -35,7 +35,7 @@ static const struct ary_raft_message full_message = {
 	.holds_writes = true,
 };
 
-TEST(frames_have_the_documented_bytes)
+TEST(frame_is_encoded_as_length_kind_and_little_endian_fields)
 {
 	static const uint8_t expected[] = {
 		19, 0, 0, 0, 7, 0, 0, 0, 8, 7, 6,   5,	 4,   3,
@@ -118,7 +118,7 @@ TEST(truncated_message_is_refused)
 	ary_buf_release(&frame);
 }
 
-TEST(unknown_kinds_are_refused)
+TEST(raft_message_of_an_unknown_type_is_refused)
 {
 	static const uint64_t kinds[] = {0, ARY_RAFT_MESSAGE_KINDS, UINT64_C(1) << 32 | 1,
 					 UINT64_MAX};
@@ -136,7 +136,7 @@ TEST(unknown_kinds_are_refused)
 	}
 }
 
-TEST(a_term_that_cannot_be_stored_is_refused)
+TEST(raft_message_with_a_term_over_the_maximum_is_refused)
 {
 	struct ary_buf frame = {0};
 	struct ary_raft_message message;

@@ -212,7 +212,7 @@ TEST(updates_and_their_results_round_trip)
 	ary_buf_release(&text);
 }
 
-TEST(an_update_shares_a_batch_only_with_one_check_after_it)
+TEST(decoder_accepts_an_update_in_a_batch_only_if_one_check_follows_it)
 {
 	static const struct {
 		enum ary_write_op first, second;
@@ -242,7 +242,7 @@ TEST(an_update_shares_a_batch_only_with_one_check_after_it)
 }
 
 /* An earlier version refuses ops that it does not know, and ignores what follows a write. */
-TEST(writes_of_a_move_round_trip_with_a_distinct_opcode)
+TEST(shard_move_writes_round_trip_with_a_distinct_opcode)
 {
 	static const char text_of_step[] = "{\"p/\":{\"state\":\"here\",\"to\":\"http://b\"}}";
 	struct ary_placement_step step;
@@ -330,7 +330,7 @@ TEST(corrupted_bytes_are_refused_or_decode_to_a_valid_write)
 	assert_in_range(refused, RUNS / 10, RUNS - 1);
 }
 
-TEST(too_many_writes_are_refused)
+TEST(decoder_refuses_an_invalid_number_of_writes)
 {
 	static const uint64_t counts[][2] = {{1, 0},
 					     {0, 2},
@@ -425,7 +425,7 @@ TEST(results_round_trip)
 	}
 }
 
-TEST(results_of_other_writes_are_refused)
+TEST(result_with_a_wrong_write_count_or_unknown_status_is_refused)
 {
 	struct ary_write second = {.op = ARY_WRITE_SET};
 	struct ary_write batch = {.is_batch = true, .batch_next = &second};

@@ -168,7 +168,7 @@ TEST(request_and_response_are_relayed_unchanged)
 	end(&scene);
 }
 
-TEST(a_body_does_not_change_the_method)
+TEST(upstream_request_keeps_its_method_with_or_without_a_body)
 {
 	static const char *const lines[] = {
 		[ARY_GET] = "GET /",   [ARY_HEAD] = "HEAD /",	  [ARY_PUT] = "PUT /",
@@ -228,7 +228,7 @@ static void expect_plain_get(struct scene *scene, struct scene *to)
 	scene->upstream->destroy(outgoing);
 }
 
-TEST(no_state_leaks_from_the_previous_request)
+TEST(reused_client_leaks_no_headers_or_cookies_into_the_next_request)
 {
 	struct scene scene, other;
 
@@ -249,7 +249,7 @@ TEST(no_state_leaks_from_the_previous_request)
 }
 
 /* The stub speaks no TLS, and a zone makes an IPv4 address invalid. */
-TEST(a_url_that_fails_does_not_fall_back_to_the_one_before)
+TEST(request_with_a_bad_url_fails_and_is_not_sent_to_the_previous_url)
 {
 	static const char *const hosts[] = {"https://127.0.0.1", "http://[",
 					    "http://[127.0.0.1%lo]"};
@@ -291,7 +291,7 @@ static void respond_slowly(struct scene *scene)
 					   .drip_ms = 2};
 }
 
-TEST(a_warm_request_allocates_nothing_and_leaves_the_poller_alone)
+TEST(request_on_a_reused_connection_needs_no_allocation_or_poller_change)
 {
 	struct scene scene;
 
@@ -311,7 +311,7 @@ TEST(a_warm_request_allocates_nothing_and_leaves_the_poller_alone)
 }
 
 /* Its EOF would wake the thread again and again. */
-TEST(an_idle_connection_that_closes_is_not_polled)
+TEST(idle_connection_closed_by_the_server_is_removed_from_the_poller)
 {
 	uint64_t end_ms = ary_monotonic_ms(ary_env_posix()) + TIMEOUT_MS;
 	struct scene scene;
@@ -364,7 +364,7 @@ TEST(body_of_unknown_length_is_streamed_in_chunks)
 	end(&scene);
 }
 
-TEST(long_replies_come_in_parts_and_take_a_slot_while_memory_is_short)
+TEST(long_response_arrives_in_64_kib_parts_and_takes_a_slot_on_low_memory)
 {
 	struct scene scene;
 	struct ary_upstream_request *outgoing;
@@ -391,7 +391,7 @@ TEST(long_replies_come_in_parts_and_take_a_slot_while_memory_is_short)
 	end(&scene);
 }
 
-TEST(a_write_is_sent_once)
+TEST(write_on_a_broken_connection_is_not_retried_and_has_an_unknown_outcome)
 {
 	struct scene scene;
 
@@ -407,7 +407,7 @@ TEST(a_write_is_sent_once)
 	end(&scene);
 }
 
-TEST(a_broken_write_does_not_harm_later_requests)
+TEST(requests_succeed_after_a_write_whose_connection_broke)
 {
 	struct scene scene;
 
@@ -506,7 +506,7 @@ int getaddrinfo(const char *name, const char *service, const struct addrinfo *hi
 	return EAI_AGAIN;
 }
 
-TEST(a_slow_host_name_holds_up_no_other_request)
+TEST(slow_dns_lookup_blocks_neither_other_requests_nor_shutdown)
 {
 	struct scene scene;
 	struct ary_upstream_request *outgoing;
@@ -529,7 +529,7 @@ TEST(a_slow_host_name_holds_up_no_other_request)
 	sem_post(&lookup_released);
 }
 
-TEST(a_connection_to_the_wrong_server_is_not_reused)
+TEST(connection_is_not_reused_after_a_421_response)
 {
 	struct scene scene;
 
@@ -542,7 +542,7 @@ TEST(a_connection_to_the_wrong_server_is_not_reused)
 }
 
 /* The stub keeps its connection open, and libcurl would keep the address for a minute. */
-TEST(a_name_is_looked_up_again_if_another_store_answers)
+TEST(dns_lookup_is_repeated_after_a_store_id_mismatch)
 {
 	uint64_t end_ms = ary_monotonic_ms(ary_env_posix()) + TIMEOUT_MS;
 	struct scene scene;
@@ -577,7 +577,7 @@ int clock_gettime(clockid_t clock, struct timespec *out)
 }
 
 /* Each step is too short for the connection to count as idle. */
-TEST(a_busy_connection_is_renewed_after_five_minutes)
+TEST(connection_in_constant_use_is_replaced_after_five_minutes)
 {
 	enum { STEP_SECONDS = 5 };
 	struct scene scene;

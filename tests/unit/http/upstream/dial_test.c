@@ -83,7 +83,7 @@ TEST(cached_address_is_kept_until_dns_changes_or_drops_the_name)
 	await_answer("a.invalid", NULL);
 }
 
-TEST(a_full_cache_drops_the_oldest_name)
+TEST(full_dns_cache_evicts_the_oldest_name)
 {
 	char name[32];
 
@@ -97,7 +97,7 @@ TEST(a_full_cache_drops_the_oldest_name)
 	assert_true(resolves_to("0.invalid", NULL));
 }
 
-TEST(addresses_and_localhost_need_no_lookup)
+TEST(ip_addresses_and_localhost_need_no_dns_lookup)
 {
 	struct ary_dial dial;
 

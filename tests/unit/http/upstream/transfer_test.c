@@ -83,7 +83,7 @@ static int count_refused(bool is_endless)
 	return refused;
 }
 
-TEST(memory_cap_limits_the_transfers_that_load_cas)
+TEST(low_memory_limits_concurrent_https_requests_that_load_ca_certificates)
 {
 	assert_int_equal(count_refused(false), 0);
 	ary_memory_set_limit(64 << 20, 0);

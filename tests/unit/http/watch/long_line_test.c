@@ -111,7 +111,7 @@ static int teardown(void **state)
 
 EACH(setup, teardown);
 
-TEST(a_backup_is_the_same_whichever_claim_fails)
+TEST(backup_stream_is_identical_whichever_memory_reservation_fails_once)
 {
 	enum { MEASUREMENTS_OF_A_REFUSAL = 2 };
 	struct ary_buf expected = back_up(TIMEOUT_MS);

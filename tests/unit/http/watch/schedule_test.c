@@ -43,7 +43,7 @@ static unsigned turns_until_done(size_t i)
 	return turns;
 }
 
-TEST(equal_catch_ups_finish_one_after_the_other)
+TEST(equally_lagging_watchers_catch_up_one_after_the_other)
 {
 	for (size_t i = 0; i < STORM; i++)
 		arrive(i, FAR_SEQ, LONG_TURNS);
@@ -52,7 +52,7 @@ TEST(equal_catch_ups_finish_one_after_the_other)
 	assert_true(ary_schedule_is_empty(&schedule));
 }
 
-TEST(a_short_resume_and_a_first_sync_overtake_a_storm)
+TEST(watcher_with_a_smaller_backlog_catches_up_before_many_far_behind)
 {
 	for (size_t i = 0; i < STORM; i++)
 		arrive(i, FAR_SEQ, LONG_TURNS);
@@ -64,7 +64,7 @@ TEST(a_short_resume_and_a_first_sync_overtake_a_storm)
 	assert_in_range(turns_until_done(STORM), 1, LONG_TURNS);
 }
 
-TEST(a_short_resume_overtakes_catch_ups_of_unknown_length)
+TEST(nearly_current_watcher_is_scheduled_before_full_syncs)
 {
 	for (size_t i = 0; i < STORM; i++)
 		arrive(i, 0, LONG_TURNS);
@@ -72,7 +72,7 @@ TEST(a_short_resume_overtakes_catch_ups_of_unknown_length)
 	assert_in_range(turns_until_done(STORM), 1, 2);
 }
 
-TEST(long_first_syncs_yield_to_a_new_one)
+TEST(new_short_initial_sync_is_scheduled_before_long_running_ones)
 {
 	for (size_t i = 0; i < STORM; i++)
 		arrive(i, 0, 1000);
@@ -81,7 +81,7 @@ TEST(long_first_syncs_yield_to_a_new_one)
 	assert_in_range(turns_until_done(STORM), 1, 2);
 }
 
-TEST(a_backup_goes_on_beside_short_catch_ups_and_an_endless_one)
+TEST(backup_is_not_starved_by_short_catch_ups_or_an_endless_one)
 {
 	arrive(0, 0, 1000000);
 	arrive(1, 0, 1000);

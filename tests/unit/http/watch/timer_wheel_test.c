@@ -62,7 +62,7 @@ static uint64_t wait(const struct ary_timer_wheel *timers, const struct model *m
 	return now_ms + (waits_long ? (uint64_t)wait_ms : draw_length() / 50);
 }
 
-TEST(timers_fire_in_time)
+TEST(randomly_set_and_cleared_timers_fire_when_due)
 {
 	struct model *models = calloc(COUNT, sizeof(*models));
 	struct ary_timer_wheel *timers = malloc(sizeof(*timers));

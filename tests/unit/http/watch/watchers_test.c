@@ -443,7 +443,7 @@ TEST(long_value_reaches_many_watchers_within_the_memory_budget)
 }
 
 /* The watches are as many as may be warm. A backup that chased the writes might never end. */
-TEST(backup_beside_slow_watches_ignores_later_writes)
+TEST(backup_evicts_slow_watchers_for_memory_and_excludes_later_writes)
 {
 	enum { WATCHES = 32, WRITES = 60, FLIGHT_BYTES = 8 << 20, OTHER_BYTES = 3 << 20 };
 	struct fixture *fixture = ary_alloc(sizeof(*fixture));
@@ -498,7 +498,7 @@ static void expect_wakes(unsigned count)
 }
 
 /* Before a request waits, the key may change already. */
-TEST(each_change_of_a_key_wakes_its_requests)
+TEST(write_wakes_all_long_polls_of_its_key_even_if_it_precedes_the_wait)
 {
 	struct fixture *fixture = ary_alloc(sizeof(*fixture));
 	struct ary_key_wait waits[2];
@@ -533,7 +533,7 @@ TEST(each_change_of_a_key_wakes_its_requests)
 }
 
 /* Otherwise the request would try again and again. */
-TEST(request_does_not_wait_without_memory)
+TEST(long_poll_returns_at_once_when_out_of_memory)
 {
 	struct fixture *fixture = ary_alloc(sizeof(*fixture));
 	struct ary_call *call = ary_alloc(sizeof(*call));
@@ -555,19 +555,19 @@ TEST(request_does_not_wait_without_memory)
 	free(fixture);
 }
 
-TEST(state_at_each_mark_is_exact)
+TEST(watcher_state_matches_the_store_at_each_progress_mark)
 {
 	run_at_random();
 }
 
-TEST(state_is_exact_while_memory_is_short)
+TEST(watcher_state_matches_the_store_at_each_progress_mark_on_low_memory)
 {
 	ary_memory_set_limit(16 << 20, 0);
 	run_at_random();
 	ary_memory_set_limit(0, 0);
 }
 
-TEST(watchers_beyond_a_shrunken_cap_are_cut_off)
+TEST(excess_watchers_are_disconnected_when_the_memory_limit_drops)
 {
 	struct fixture *fixture = ary_alloc(sizeof(*fixture));
 	int served = 0;

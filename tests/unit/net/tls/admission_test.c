@@ -75,7 +75,7 @@ static void expect_shares_of_at_most(int max)
 		assert_in_range(counts[i], 1, max);
 }
 
-TEST(lasting_clients_are_spread_evenly_also_after_churn)
+TEST(long_lived_connections_stay_balanced_over_tls_threads_after_churn)
 {
 	start(state, 2 * COUNT, NULL);
 	open_links(links, COUNT);
@@ -91,7 +91,7 @@ TEST(lasting_clients_are_spread_evenly_also_after_churn)
 	close_links(links, COUNT);
 }
 
-TEST(one_short_client_after_another_goes_round_the_threads)
+TEST(short_connections_are_assigned_to_tls_threads_round_robin)
 {
 	start(state, COUNT, NULL);
 	for (int i = 0; i < 2 * THREADS; i++) {
@@ -117,7 +117,7 @@ static void expect_limit(void)
 	close_links(links + 1, LIMIT - 1);
 }
 
-TEST(the_connection_limit_is_for_all_threads_together)
+TEST(all_tls_threads_share_one_connection_limit)
 {
 	start(state, LIMIT, NULL);
 	expect_limit();
@@ -129,7 +129,7 @@ static uint64_t few_sessions(void *context)
 	return LIMIT;
 }
 
-TEST(the_memory_limit_is_for_all_threads_together)
+TEST(all_tls_threads_share_one_session_memory_limit)
 {
 	start(state, COUNT, few_sessions);
 	expect_limit();
@@ -155,7 +155,7 @@ static void get_ticket(struct tls_client_options *options)
 	close_links(links, 1);
 }
 
-TEST(a_ticket_resumes_on_each_thread_until_a_reload)
+TEST(session_ticket_resumes_on_any_thread_until_the_certificate_is_reloaded)
 {
 	static const char *const versions[] = {"NORMAL", "NORMAL:-VERS-TLS1.3"};
 
@@ -210,7 +210,7 @@ TEST(concurrent_handshakes_and_resumptions_survive_reloads)
 	gnutls_free(options.ticket.data);
 }
 
-TEST(a_stop_delivers_the_last_bytes_of_each_thread)
+TEST(shutdown_flushes_pending_response_bytes_on_every_tls_thread)
 {
 	char byte;
 

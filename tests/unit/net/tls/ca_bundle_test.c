@@ -42,7 +42,7 @@ TEST(truncated_or_damaged_certificate_invalidates_the_bundle)
 	ary_buf_release(&text);
 }
 
-TEST(comments_and_other_blocks_are_allowed)
+TEST(ca_bundle_parser_skips_comments_and_non_certificate_pem_blocks)
 {
 	struct ary_buf text = {0};
 

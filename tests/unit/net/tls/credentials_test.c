@@ -77,7 +77,7 @@ static void expect_refused(const struct ary_tls_files *files, const char *file, 
 		fail_msg("'%s' has no '%s' or no '%s'", err.text, file, reason);
 }
 
-TEST(error_names_the_wrong_file)
+TEST(invalid_certificate_key_or_ca_is_refused_with_its_file_name)
 {
 	static const char encrypted[] =
 		"-----BEGIN ENCRYPTED PRIVATE KEY-----\n"

@@ -167,17 +167,17 @@ static void exchange_all(struct tls_fixture *fixture, struct tls_client_options 
 	free(bytes);
 }
 
-TEST(slow_readers_get_everything)
+TEST(slow_tls_reader_receives_all_bytes)
 {
 	exchange_all(*state, (struct tls_client_options){.name = "localhost"});
 }
 
-TEST(readers_of_short_records_get_everything)
+TEST(client_with_a_small_tls_record_limit_receives_all_bytes)
 {
 	exchange_all(*state, (struct tls_client_options){.name = "localhost", .record_max = 700});
 }
 
-TEST(readers_may_ask_for_a_new_key)
+TEST(client_receives_all_bytes_across_its_tls_key_update_requests)
 {
 	exchange_all(*state, (struct tls_client_options){.name = "localhost", .wants_key = true});
 	exchange_all(*state, (struct tls_client_options){.name = "localhost",
@@ -185,7 +185,7 @@ TEST(readers_may_ask_for_a_new_key)
 							 .record_max = 700});
 }
 
-TEST(keys_are_renewed_in_time)
+TEST(server_sends_tls_1_3_key_updates_during_a_long_transfer)
 {
 	new_keys = 0;
 	exchange_all(*state, (struct tls_client_options){.name = "localhost"});
@@ -255,7 +255,7 @@ TEST(stalled_handshakes_use_no_cpu_and_block_no_client)
 		wire_close(fds[i]);
 }
 
-TEST(http_without_tls_gets_an_answer)
+TEST(plain_http_on_the_tls_port_gets_a_plaintext_reply_and_is_closed)
 {
 	static const char request[] = "GET / HTTP/1.1\r\nHost: localhost\r\n\r\n";
 	struct tls_fixture *fixture = *state;
@@ -301,7 +301,7 @@ static void expect_refused(struct tls_fixture *fixture, const struct certificate
 	tls_close_client(&client);
 }
 
-TEST(clients_need_a_certificate_if_asked)
+TEST(mutual_tls_accepts_only_client_certificates_signed_by_the_ca)
 {
 	struct tls_fixture *fixture = *state;
 	struct certificate stranger;
@@ -354,7 +354,7 @@ TEST(old_versions_and_ciphers_are_refused)
 	}
 }
 
-TEST(client_waits_until_the_server_has_room)
+TEST(tls_client_is_queued_while_the_server_is_full_and_then_served)
 {
 	struct tls_fixture *fixture = *state;
 	struct tls_client client;
@@ -370,7 +370,7 @@ TEST(client_waits_until_the_server_has_room)
 	tls_close_client(&client);
 }
 
-TEST(while_memory_is_short_a_client_waits_until_a_handshake_has_stalled)
+TEST(on_low_memory_a_new_client_waits_until_a_stalled_handshake_is_evicted)
 {
 	enum { AT_ONCE = 24, STALL_MS = 3000 };
 	struct tls_client client;

@@ -101,19 +101,19 @@ static void expect_a_reply_between_any_two_steps(void)
 	tls_close_client(&client);
 }
 
-TEST(a_reply_overtakes_clients_that_connect_together)
+TEST(responses_are_relayed_between_the_handshakes_of_a_connection_burst)
 {
 	expect_a_reply_between_any_two_steps();
 }
 
-TEST(a_reply_overtakes_accepted_clients_that_send_together)
+TEST(responses_are_relayed_between_handshakes_of_already_accepted_clients)
 {
 	for (int i = 0; i < COUNT; i++)
 		new_fds[i] = wire_open(fixture->port);
 	expect_a_reply_between_any_two_steps();
 }
 
-TEST(new_clients_overtake_large_replies)
+TEST(new_handshakes_are_not_starved_by_large_responses)
 {
 	static const char reply[64 * 1024];
 	struct tls_client clients[COUNT];
