@@ -173,7 +173,7 @@ bool ary_placement_is_map(struct ary_bytes key, struct ary_bytes value);
  * if the step is not possible now. If the failed write's `seq` is not 0, the target shard's copy is
  * behind: keys with the prefix have changed up to that seq. */
 struct ary_placement_step {
-	struct ary_placement placement; /* the requested new state (SHARDING.md) */
+	struct ary_placement placement; /* the requested new state (ARCHITECTURE.md, "Sharding") */
 	/* The step as JSON text, with `count` placements; borrowed. Normally `count` must be 1, and
 	 * only `placement` is used. A repair (a write with `if_match`) has the whole map here, and
 	 * so has a step that restores a lost map. */

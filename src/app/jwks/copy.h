@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The last good JWK set of each URL, kept in the data directory (FORMAT.md, "Files"), so that
+/* The last good JWK set of each URL, in the data directory (FORMAT.md, "Small files"), so that
  * the server can start while a provider is down.
  *
  * The server reads its token file before it has locked the directory. So a copy can be read at any
