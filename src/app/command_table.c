@@ -206,7 +206,7 @@ static const struct ary_command commands[] = {
 	  .examples = "aryavarth salvage /srv/store /srv/new-store >lost.txt\n",
 	  .if_missing = "Give the damaged directory and a new one: aryavarth salvage DIR NEW-DIR",
 	  .on_ok = "nothing is lost",
-	  .on_miss = "something is lost, and the rest is in NEW-DIR",
+	  .on_miss = "some data is lost, and the rest is in NEW-DIR",
 	  .on_failure = "DIR cannot be read, or NEW-DIR cannot be written" },
 	{ .name = "export", .bit = ARY_FOR_EXPORT, .arguments = "", .run = ary_cmd_export,
 	  .group = ARY_GROUP_DATA,

@@ -139,7 +139,7 @@ END
 printf '{"cmd":"Set","key":"big","value":"small"}\n{"cmd":"Rm","key":"gone"}\n' >ended
 expect 3 import --dir replaced begun
 assert_stderr \
-	'^aryavarth: begun, line 3: the parts of its value have not all .*; nothing was applied$'
+	'^aryavarth: begun, line 3: the Set precedes some of its Part .*; nothing was applied$'
 expect 0 import --dir replaced begun ended
 expect 0 get big --dir replaced
 assert_stdout small
@@ -147,7 +147,7 @@ expect 1 get gone --dir replaced
 status=0
 "$aryavarth" import --dir replaced - <begun >out 2>err || status=$?
 check "a truncated import exits with 3" [ $status -eq 3 ]
-assert_stderr '^aryavarth: -, line 3: the parts'
+assert_stderr '^aryavarth: -, line 3: the Set precedes'
 expect 0 get big --dir replaced
 assert_stdout before
 # The server writes each part by itself, so the first log ends before the last part of `big`.
