@@ -408,7 +408,7 @@ static const struct ary_command commands[] = {
 	    "'lead ADDRESS' transfers leadership to that node, for example before maintenance "
 	    "of the leader.\n"
 	    "If the quorum is lost for good, 'recover DIR' prepares the directory of a "
-	    "surviving node to start a new cluster. See CLUSTER.md in the docs.",
+	    "surviving node to start a new cluster. See CLUSTER.md and RECOVERY.md in the docs.",
 	  .examples = "aryavarth cluster --server 127.0.0.1:8080\n"
 		      "aryavarth cluster --check >/dev/null || echo 'not healthy'\n"
 		      "aryavarth cluster --json | jq -r .leader\n",

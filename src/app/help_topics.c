@@ -164,6 +164,61 @@ static const struct ary_help_topic topics[] = {
 	  "A signal that must be forwarded arrives 0.1 seconds late.\n"
 	  "The program 'timeout' leaves the process group. Ctrl-C still reaches its job, but "
 	    "Ctrl-Z does not. If the job reads from the terminal, use 'timeout --foreground'.\n" },
+	{ ARY_FOR_RESTORE, "Locks in a merge",
+	  "A held lock stays. That includes a .lock value without the lock's metadata, if "
+	    "it counts as a lock.\n"
+	  "For each key that ends with .lock, only the backup's last change is applied.\n" },
+	{ ARY_FOR_CLUSTER, "The table",
+	  "It shows what the node that you ask knows. A follower may list a new node a "
+	    "moment late.\n"
+	  "A voter also has the role joining while it copies the store.\n" },
+	{ ARY_FOR_CLUSTER, "Several addresses in --server, for all commands",
+	  "Each address is tried once, in the order given. A frozen node costs 3 seconds, "
+	    "or about 9 if it freezes during a request.\n"
+	  "A read goes to the next node after any failure of a node. A write does so only "
+	    "if the node is unreachable, or says that nothing was stored.\n"
+	  "A request is never repeated once its output has begun, or its input was read "
+	    "from a stream. 'watch' resumes at the next node.\n"
+	  "If the list contains @ or /, each address after the first needs http:// or "
+	    "https://. An address without a password gets the first password in the list.\n" },
+	{ ARY_FOR_PLACEMENT, "The figures",
+	  "Keys and bytes need the permission read, and cover what the token may read. "
+	    "Otherwise they show as -.\n"
+	  "A cluster's free disk is the least among the nodes that its routes name.\n" },
+	{ ARY_FOR_PLACEMENT, "The members of --json",
+	  "ok is false if the exit status is 1. Standard error has the reasons.\n"
+	  "prefixes has, for each owner of a prefix: prefix (empty for all other keys), "
+	    "shard, server, keys, and moves_to (null unless the prefix is moving).\n"
+	  "shards has, for each shard that has responded: id, server, addresses, bytes, "
+	    "free_bytes, and spare (true if it can be switched off).\n"
+	  "An unknown number is null.\n" },
+	{ ARY_FOR_PLACEMENT, "The plan",
+	  "Shards are balanced if each is within 15 % of the mean. The moves aim at 10 %. "
+	    "The plan says so if the shards are balanced already, or cannot be.\n"
+	  "History counts as free space, and the disk reserve does not.\n"
+	  "Each line ends with the bytes of its move. It repeats --token-file and the TLS "
+	    "flags, but never a password from a URL.\n"
+	  "Each shard counts its keys a few times. Raise --timeout-ms for tens of millions "
+	    "of keys.\n"
+	  "There is no plan during a move, if keys have two owners or none, or if a shard "
+	    "is silent.\n" },
+	{ ARY_FOR_PLACEMENT, "A repair",
+	  "It also removes the copies of moves that are over, and takes back a route that a "
+	    "shard cannot use.\n"
+	  "It leaves moving prefixes and silent shards alone.\n" },
+	{ ARY_FOR_PLACEMENT, "Two owners",
+	  "The first run refuses a file of --save that exists. A repeated run keeps a file "
+	    "from before the handover as FILE.NUMBER.\n"
+	  "If the loser had no placement map, the routes to its address accept its new "
+	    "shard ID.\n" },
+	{ ARY_FOR_MOVE, "Checks",
+	  "A target that the source cannot reach is refused.\n"
+	  "A target with other tokens needs --force. So does a source that is an outdated "
+	    "copy of the owner.\n"
+	  "A cache can evict moved keys. A prefix above 90 % of its size needs --force.\n" },
+	{ ARY_FOR_MOVE, "The admin token",
+	  "It may stand in the URL, as in http://NAME:TOKEN@a.example:8080. The shards do "
+	    "not store it.\n" },
 	{ ARY_FOR_MOVE, "Token files",
 	  "When the token files of the two shards are compared, a fetched JWK set counts by its "
 	    "URL, and a file by its keys.\n" },

@@ -265,7 +265,7 @@ task_compaction() {
 	esac
 }
 
-# replace_disk SERVER NUMBER: the recipe of CLUSTER.md for a node with a new, empty disk.
+# replace_disk SERVER NUMBER: the recipe of RECOVERY.md for a node with a new, empty disk.
 replace_disk() {
 	local address=${peer_address_of[$1$2]}
 	"${program_of[$1]}" cluster replace "$address" "$address" --server "${url_of[$1]}" \
