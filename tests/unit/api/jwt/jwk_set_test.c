@@ -96,15 +96,15 @@ TEST(jwks_parser_skips_non_signing_unsupported_and_malformed_keys)
 	expect_key("{" SECRET ",\"alg\":\"RS256\"}", NULL, "alg");
 	expect_key("{" SECRET ",\"alg\":\"HS256\\u0000\"}", NULL, "alg");
 	expect_key("{" SECRET ",\"kid\":7}", NULL, "kid");
-	expect_key("{}", NULL, "no RSA");
+	expect_key("{}", NULL, "not an RSA");
 	expect_key("{" SECRET ",\"key_ops\":[]}", "HS256", NULL);
 	expect_key("{" SECRET ",\"key_ops\":{}}", NULL, "key_ops");
 	expect_key("{" SECRET ",\"key_ops\":[],\"use\":\"enc\"}", NULL, "use");
 	expect_key("{" SECRET ",\"alg\":\"HS512\"}", NULL, "alg");
-	expect_key("{\"kty\":\"OKP\",\"crv\":\"X25519\",\"x\":" ONES "}", NULL, "no RSA");
-	expect_key("{\"kty\":\"OKP\",\"crv\":\"Ed448\",\"x\":" ONES "}", NULL, "no RSA");
+	expect_key("{\"kty\":\"OKP\",\"crv\":\"X25519\",\"x\":" ONES "}", NULL, "not an RSA");
+	expect_key("{\"kty\":\"OKP\",\"crv\":\"Ed448\",\"x\":" ONES "}", NULL, "not an RSA");
 	expect_key("{\"kty\":\"EC\",\"crv\":\"secp256k1\",\"x\":" ONES ",\"y\":" ONES "}", NULL,
-		   "no RSA");
+		   "not an RSA");
 	expect_key("{\"kty\":\"EC\",\"crv\":\"P-384\",\"x\":" ONES ",\"y\":" ONES "}", NULL,
 		   "48 bytes");
 	expect_key("{\"kty\":\"EC\",\"crv\":\"P-521\",\"x\":" ONES ",\"y\":" ONES "}", NULL,
