@@ -2,12 +2,8 @@
 /* The two paths of ary_change_decode for plain lines, which have no checksum. Only the slow path
  * refuses a line, so the messages do not depend on the path. Private to src/change.
  *
- * The slow path takes several times as long (`script/bench import` measures the fast one). It
- * gets the lines that have:
- * - an unknown field, or the command as their only member;
- * - a `ttl`, `expires` or `if_seq` that is not a plain integer;
- * - a `meta` that is not compact, with sorted names in lower case;
- * - an escaped U+0000, or an escape in base64 or in a field's name.
+ * The slow path takes several times as long (`script/bench import` measures the fast one).
+ * `aryavarth help import --all` lists the lines that take it.
  *
  * Threads: any; the functions use only the caller's memory. */
 #ifndef ARY_CHANGE_PLAIN_LINE_H

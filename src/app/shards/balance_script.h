@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* `places --plan`: prints a rebalancing plan (balance.h) as a script for a POSIX shell.
- *
- * A shard's room is its free space beyond the disk reserve. History counts as free. The lines
- * repeat --token-file and the TLS flags, but never a password from a URL.
+ * `aryavarth help places --all` has its rules.
  *
  * Threads: one. */
 #ifndef ARY_APP_SHARDS_BALANCE_SCRIPT_H
