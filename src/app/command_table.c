@@ -301,8 +301,9 @@ static const struct ary_command commands[] = {
 	    "'conflicts'. An undo makes new changes, so you can undo it, too. Prints a summary, "
 	    "with one name and its number per line.\n"
 	    "To go back before a change, find it with 'aryavarth get --versions KEY', and give "
-	    "--at the revision before its seq. That undoes all later changes below the prefix, "
-	    "too. To restore just one key, use its history in the console. The store's "
+	    "--at a time before it. The revision before its seq works only for that change: a "
+	    "prefix delete has a revision for each key. All later changes below the prefix are "
+	    "undone, too. To restore just one key, use its history in the console. The store's "
 	    "--history limits how far back --at can go.",
 	  .examples = "aryavarth undo --at 2h --prefix notes/ --dry-run\n"
 		      "aryavarth undo --at 2h --prefix notes/\n"

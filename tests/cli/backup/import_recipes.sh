@@ -60,7 +60,7 @@ ask 201 -X PUT -d 1 "$url_a/keys/db/near"
 ask 201 -X PUT -d 2 "$url_a/keys/db/far/key"
 move db/far/ "$url_a" "$url_b"
 check "a copy of a prefix that spans shards fails" fails imports "$copy"
-has said 'the output is incomplete'
+has errors 'the output is incomplete'
 ask 404 "$url_a/keys/test/db/near"
 stop TERM a
 stop TERM b
