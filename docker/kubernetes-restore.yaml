@@ -20,7 +20,7 @@ spec:
       type: RuntimeDefault
   containers:
     - name: restore
-      image: aryavarth:0.4.0
+      image: aryavarth:0.5.0
       command: [sleep, infinity]
       resources:
         requests:
