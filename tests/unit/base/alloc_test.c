@@ -28,7 +28,7 @@ TEST(infallible_alloc_returns_zeroed_memory)
 	free(number);
 }
 
-TEST(size_zero_gives_a_pointer)
+TEST(zero_size_allocations_return_a_non_null_pointer)
 {
 	void *pointer;
 
@@ -45,7 +45,7 @@ TEST(size_zero_gives_a_pointer)
 	free(pointer);
 }
 
-TEST(only_the_nth_try_fails)
+TEST(injected_failure_fails_only_the_nth_allocation)
 {
 	ary_alloc_fail_at(3, 0);
 	assert_false(ary_alloc_failed());
@@ -57,7 +57,7 @@ TEST(only_the_nth_try_fails)
 	assert_true(ary_alloc_failed());
 }
 
-TEST(all_tries_from_the_nth_fail_when_asked)
+TEST(permanent_injected_failure_fails_every_allocation_from_the_nth)
 {
 	ary_alloc_fail_at(2, 1);
 	assert_true(try_once());

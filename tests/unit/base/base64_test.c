@@ -59,7 +59,7 @@ TEST(all_bytes_and_sizes_round_trip)
 	ary_buf_release(&out);
 }
 
-TEST(text_that_is_not_canonical_is_refused)
+TEST(decoding_non_canonical_base64_fails_and_keeps_the_output)
 {
 	static const char *const texts[] = {
 		" Zm9v", "Zm9v ",    "Zm 9v",	 "Zm9v\n",   "Zm9v    ", "    ",   "Zg= =",
@@ -81,7 +81,7 @@ TEST(text_that_is_not_canonical_is_refused)
 	ary_buf_release(&out);
 }
 
-TEST(decoded_bytes_are_appended)
+TEST(decode_appends_to_the_output_buffer)
 {
 	struct ary_buf out = {0};
 

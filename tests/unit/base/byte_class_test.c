@@ -67,7 +67,7 @@ static void expect_least(uint8_t least, uint8_t filler)
 		expect_least_in((struct ary_bytes){text, size}, text, least);
 }
 
-TEST(low_bytes_and_del_are_found_anywhere)
+TEST(byte_below_a_minimum_or_ascii_del_is_detected_at_any_position)
 {
 	static const uint8_t fillers[] = {'!', '~', 0x80, 0xff};
 

@@ -41,7 +41,7 @@ TEST(equality_and_prefix_checks_compare_every_byte)
 	assert_false(ary_bytes_start_with(bytes("ab"), bytes("abc")));
 }
 
-TEST(appended_bytes_come_out_in_order)
+TEST(buffer_keeps_appended_bytes_in_order_and_grows_geometrically)
 {
 	struct ary_buf buf = {0};
 	unsigned growths = 0;
@@ -73,7 +73,7 @@ TEST(empty_append_to_an_empty_buffer_succeeds)
 	ary_buf_release(&buf);
 }
 
-TEST(reserved_room_needs_no_more_memory)
+TEST(appends_within_reserved_capacity_need_no_allocation)
 {
 	struct ary_buf buf = {0};
 
@@ -114,7 +114,7 @@ TEST(failed_growth_leaves_the_buffer_unchanged)
 	ary_buf_release(&buf);
 }
 
-TEST(impossible_sizes_are_refused)
+TEST(buffer_reserve_refuses_overflowing_sizes_and_keeps_the_contents)
 {
 	struct ary_buf buf = {0};
 
@@ -126,7 +126,7 @@ TEST(impossible_sizes_are_refused)
 	ary_buf_release(&buf);
 }
 
-TEST(printed_text_has_no_terminator)
+TEST(buffer_printf_appends_text_without_counting_a_nul)
 {
 	struct ary_buf buf = {0};
 
@@ -226,7 +226,7 @@ TEST(prefix_end_is_the_first_key_after_the_prefix_range)
 	assert_int_equal(out.size, 0);
 }
 
-TEST(printable_is_space_to_tilde)
+TEST(printable_check_accepts_only_bytes_from_space_to_tilde)
 {
 	for (unsigned byte = 0; byte < 256; byte++) {
 		const uint8_t text[] = {'a', (uint8_t)byte, 'b'};

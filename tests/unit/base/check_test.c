@@ -50,7 +50,7 @@ static int check_in_child(void (*run)(int), int number, char *said, size_t size)
 	return status;
 }
 
-TEST(check_that_holds_does_nothing)
+TEST(passing_check_neither_aborts_nor_prints)
 {
 	char said[1024];
 	int status = check_in_child(check, 2, said, sizeof(said));

@@ -69,7 +69,7 @@ TEST(empty_input_has_checksum_zero)
 	assert_int_equal(by_tables(0xe3069283, NULL, 0), 0xe3069283);
 }
 
-TEST(every_size_and_alignment_agrees_with_the_definition)
+TEST(checksum_matches_a_reference_at_random_sizes_and_alignments)
 {
 	uint8_t data[SIZE_MAX_TESTED + 8];
 	uint32_t random = 1;
@@ -102,7 +102,7 @@ TEST(chunks_give_the_checksum_of_the_whole)
 }
 
 /* Long inputs take another code path than short ones. Each path also has a remainder to handle. */
-TEST(long_inputs_agree_with_the_definition)
+TEST(checksum_of_long_inputs_matches_a_reference)
 {
 	static uint8_t data[LONG_BYTES];
 	uint32_t random = 3;

@@ -42,7 +42,7 @@ static size_t end_capture(struct capture capture, char *text, size_t size)
 	return done;
 }
 
-TEST(line_has_level_event_and_values)
+TEST(log_line_has_level_event_and_fields_in_logfmt)
 {
 	struct capture capture = begin_capture();
 	char text[4096];
@@ -86,7 +86,7 @@ TEST(failure_is_logged_with_its_text_quoted)
 	assert_string_equal(text, "level=warn event=sync_failed error=\"no \\x22disk\\x22\"\n");
 }
 
-TEST(lines_above_the_level_are_dropped)
+TEST(messages_less_severe_than_the_log_level_are_dropped)
 {
 	struct capture capture = begin_capture();
 	char text[4096];
@@ -120,7 +120,7 @@ TEST(long_or_multiline_message_becomes_one_bounded_line)
 	assert_null(strchr(text, '\r'));
 }
 
-TEST(quoting_leaves_no_byte_that_could_break_a_line)
+TEST(quoting_hex_escapes_quotes_backslashes_and_unprintable_bytes)
 {
 	char out[ARY_DIAG_QUOTED_BYTES];
 

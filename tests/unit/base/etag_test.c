@@ -26,7 +26,7 @@ TEST(etags_with_a_proxy_encoding_suffix_are_parsed)
 	}
 }
 
-TEST(unquote_needs_both_quotes)
+TEST(unquote_accepts_only_etags_with_opening_and_closing_quotes)
 {
 	static const char *const quoted[][2] = {
 		{"\"17\"", "17"},
@@ -49,7 +49,7 @@ TEST(unquote_needs_both_quotes)
 	}
 }
 
-TEST(foreign_etags_are_refused)
+TEST(etags_with_a_malformed_revision_or_unknown_suffix_are_not_parsed)
 {
 	static const char *const texts[] = {
 		"",	   "-",	       "-gzip",	   "gzip",	"abc",

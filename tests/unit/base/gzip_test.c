@@ -68,7 +68,7 @@ TEST(repetitive_input_compresses_a_hundredfold)
 	ary_buf_release(&packed);
 }
 
-TEST(memory_that_runs_out_leaves_the_buffer_as_it_was)
+TEST(gzip_out_of_memory_leaves_the_output_buffer_unchanged)
 {
 	unsigned long nth = 0;
 	bool ran_out = true;

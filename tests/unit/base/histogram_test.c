@@ -22,7 +22,7 @@ TEST(bucket_includes_its_upper_bound)
 	}
 }
 
-TEST(bounds_rise_and_their_texts_are_right)
+TEST(bucket_bounds_increase_and_match_their_labels_in_seconds)
 {
 	for (size_t i = 0; i < ARY_HISTOGRAM_BOUNDS; i++) {
 		const struct ary_histogram_bound *bound = &ary_histogram_bounds[i];

@@ -116,7 +116,7 @@ static unsigned printed_seed(void)
 }
 
 /* Writes random nanoseconds as Go does, and as Python does for seconds. */
-TEST(random_durations_are_rounded_up)
+TEST(parsing_random_fractional_durations_rounds_up_to_the_unit)
 {
 	const uint64_t second_ns = 1000000000;
 	unsigned seed = printed_seed();
@@ -178,7 +178,7 @@ TEST(malformed_numbers_are_refused)
 	assert_int_equal(value, UNTOUCHED);
 }
 
-TEST(only_the_bytes_given_are_read)
+TEST(number_parser_reads_no_digit_beyond_the_given_length)
 {
 	uint64_t value = 0;
 

@@ -27,14 +27,14 @@ TEST(fail_fills_the_error_and_returns_the_status)
 	assert_string_equal(err.text, "line 3 of a.log");
 }
 
-TEST(null_error_pointer_is_allowed)
+TEST(error_helpers_return_the_status_when_the_error_pointer_is_null)
 {
 	assert_int_equal(ary_fail(NULL, ARY_BUSY, "x"), ARY_BUSY);
 	assert_int_equal(ary_fail_errno(NULL, ENOENT, "x"), ARY_NOT_FOUND);
 	assert_int_equal(ary_error_wrap(NULL, ARY_TOO_LARGE, "x"), ARY_TOO_LARGE);
 }
 
-TEST(errno_gives_the_status_and_the_reason)
+TEST(errno_is_mapped_to_a_status_and_strerror_is_appended)
 {
 	static const struct {
 		int os_errno;
@@ -59,7 +59,7 @@ TEST(errno_gives_the_status_and_the_reason)
 	}
 }
 
-TEST(long_path_does_not_push_the_reason_out)
+TEST(truncated_error_message_still_ends_with_the_errno_text)
 {
 	struct ary_error err;
 	char path[500];
@@ -73,7 +73,7 @@ TEST(long_path_does_not_push_the_reason_out)
 	assert_string_equal(err.text + size - strlen(strerror(ENOSPC)), strerror(ENOSPC));
 }
 
-TEST(wrap_puts_the_context_first)
+TEST(wrapping_an_error_prepends_context_and_keeps_status_and_errno)
 {
 	struct ary_error err;
 
@@ -95,7 +95,7 @@ TEST(wrap_truncates_long_text_and_keeps_the_outer_context)
 	assert_memory_equal(err.text, "context 39: context 38: ", 24);
 }
 
-TEST(wrap_may_use_the_text_it_replaces)
+TEST(error_can_be_formatted_with_its_own_text_as_an_argument)
 {
 	struct ary_error err;
 
@@ -114,7 +114,7 @@ TEST(control_characters_in_the_text_become_spaces)
 	assert_string_equal(err.text, "a b  c [0m ");
 }
 
-TEST(cut_never_splits_a_character)
+TEST(truncating_an_error_message_never_splits_a_utf8_character)
 {
 	static const char *const characters[] = {"\xc3\xa9", "\xe2\x82\xac", "\xf0\x9f\x98\x80"};
 	char text[600];

@@ -434,7 +434,7 @@ TEST(keys_and_values_of_any_bytes_round_trip)
 	ary_buf_release(&big);
 }
 
-TEST(encoder_writes_the_expected_json)
+TEST(set_and_delete_encode_to_the_expected_json_lines)
 {
 	struct ary_change foreign = {
 		.op = ARY_CHANGE_SET,
@@ -511,7 +511,7 @@ TEST(out_of_memory_in_the_middle_of_encoding_is_reported)
 }
 
 /* Each try for memory fails in turn: it is told, and OUT is left alone. */
-TEST(out_of_memory_is_reported_and_leaves_the_output_unchanged)
+TEST(decode_and_encode_out_of_memory_leave_their_output_unchanged)
 {
 	const struct ary_bytes line =
 		ary_bytes_of("{\"cmd\":\"Set\",\"key\":\"k\",\"value_b64\":\"gIE=\"}\n");
@@ -559,7 +559,7 @@ TEST(out_of_memory_is_never_reported_as_corruption)
 	}
 }
 
-TEST(a_ttl_is_rounded_up)
+TEST(fractional_ttl_is_rounded_up_to_seconds_when_decoded)
 {
 	static const struct {
 		const char *json;

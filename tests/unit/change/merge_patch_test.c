@@ -80,7 +80,7 @@ static void expect_bad_text(struct ary_bytes text, const char *cause)
 	expect_cause(&err, "the value", cause);
 }
 
-TEST(examples_of_the_rfc_hold)
+TEST(merge_patch_gives_the_results_of_the_rfc_examples)
 {
 	expect("{\"a\":\"b\"}", "{\"a\":\"c\"}", "{\"a\":\"c\"}");
 	expect("{\"a\":\"b\"}", "{\"b\":\"c\"}", "{\"a\":\"b\",\"b\":\"c\"}");
@@ -110,7 +110,7 @@ TEST(non_object_patch_is_refused)
 				 "is not a JSON object: expected '{' at offset 0");
 }
 
-TEST(numbers_strings_and_arrays_keep_their_text)
+TEST(patch_preserves_the_exact_text_of_numbers_strings_and_arrays)
 {
 #define MEMBERS \
 	"\"a\":0.1,\"b\":12345678901234567890,\"c\":1E400,\"d\":-0.0e-0," \
@@ -120,7 +120,7 @@ TEST(numbers_strings_and_arrays_keep_their_text)
 	expect("null", "{\"z\":{" MEMBERS "}}", "{\"z\":{" MEMBERS "}}");
 }
 
-TEST(layout_of_the_target_is_kept)
+TEST(patch_preserves_the_whitespace_and_indentation_of_the_document)
 {
 	const char *pretty = "{\n  \"a\": 1,\n  \"b\": {\n    \"c\": 2\n  }\n}\n";
 
@@ -135,7 +135,7 @@ TEST(layout_of_the_target_is_kept)
 	expect(BOM "7\n", "{\"a\":2}", BOM "{\"a\":2}\n");
 }
 
-TEST(spacing_is_copied_up_to_128_bytes)
+TEST(added_member_copies_existing_whitespace_only_below_128_bytes)
 {
 	char target[400], result[800];
 
@@ -184,7 +184,7 @@ TEST(names_are_compared_after_unescaping)
 	}
 }
 
-TEST(no_duplicate_shadows_a_patched_member)
+TEST(patching_a_duplicated_name_removes_its_other_occurrences)
 {
 	const char *target = "{\"a\":{\"x\":1},\"b\":1,\"\\u0061\":{\"y\":2},\"b\":2}";
 
@@ -246,7 +246,7 @@ static const char *nest(struct ary_buf *buf, size_t depth, const char *leaf)
 	return text_of(buf);
 }
 
-TEST(depth_is_limited_for_objects_and_arrays)
+TEST(json_nested_deeper_than_64_levels_is_refused)
 {
 	const char *cause = "is nested deeper than 64 levels at offset 320";
 	struct ary_buf a = {0}, b = {0};

@@ -61,7 +61,7 @@ TEST(object_boundaries_are_found_at_any_chunk_size)
 	}
 }
 
-TEST(lines_of_an_object_are_counted)
+TEST(scan_counts_the_newlines_inside_a_multiline_json_object)
 {
 	struct ary_object_scan scan = {.has_ended = false};
 	struct ary_bytes text = ary_bytes_of("{\n\"a\":\n1\n}\n\n");

@@ -20,7 +20,7 @@ static void add(struct ary_buf *line, const char *text)
 		line->data[line->size++] = (uint8_t)(*text == '\'' ? '"' : *text);
 }
 
-TEST(common_lines_take_the_fast_path)
+TEST(common_set_and_delete_lines_are_decoded_by_the_fast_parser)
 {
 	static const char *const texts[] = {
 		"{'cmd':'Set','key':'k','value':''}\n",

@@ -91,7 +91,7 @@ TEST(v2_takes_the_least_limit_of_all_ancestors)
 	assert_true(ary_cgroup_read_limits(root.path).is_confined);
 }
 
-TEST(v2_in_a_container_counts_the_swap_that_group_and_host_grant)
+TEST(v2_memory_limit_includes_swap_allowed_by_both_cgroup_and_host)
 {
 	put("proc/self/mountinfo", MOUNTS_V2);
 	put("proc/self/cgroup", "0::/\n");
@@ -109,7 +109,7 @@ TEST(v2_in_a_container_counts_the_swap_that_group_and_host_grant)
 	EXPECT(4100, 100, UINT64_MAX);
 }
 
-TEST(v1_in_a_container_counts_hidden_ancestors_and_its_own_swappiness)
+TEST(v1_limits_in_a_container_honor_parent_cgroups_and_swappiness)
 {
 	put("proc/self/mountinfo",
 	    MOUNTS_V2 "31 22 0:27 /docker/1 /set ro - cgroup cgroup rw,cpuset\n"
@@ -134,7 +134,7 @@ TEST(v1_in_a_container_counts_hidden_ancestors_and_its_own_swappiness)
 	EXPECT(96, 32, 2);
 }
 
-TEST(each_damaged_byte_leaves_a_limit_within_the_host)
+TEST(corrupt_cgroup_files_never_give_more_than_host_memory_or_zero_cpus)
 {
 	static const char *const files[][2] = {
 		{"proc/self/mountinfo", MOUNTS_V2},

@@ -93,7 +93,7 @@ TEST(bytes_appended_after_the_open_are_not_read)
 	ary_input_close(input);
 }
 
-TEST(link_is_followed)
+TEST(input_is_read_through_a_symbolic_link)
 {
 	char path[TMPDIR_PATH_BYTES];
 	char link[TMPDIR_PATH_BYTES];
@@ -108,7 +108,7 @@ TEST(link_is_followed)
 	ary_input_close(input);
 }
 
-TEST(pipe_is_read_once)
+TEST(pipe_is_readable_but_reported_as_not_repeatable)
 {
 	char path[TMPDIR_PATH_BYTES];
 	uint64_t bytes = 1;

@@ -18,7 +18,7 @@ static void check_filled(const uint8_t *bytes, uint8_t with)
 	assert_int_equal(bytes[BYTES - 1], with);
 }
 
-TEST(pages_are_zero_and_overlap_no_others)
+TEST(allocated_pages_are_zeroed_aligned_and_disjoint)
 {
 	uint8_t *pages[COUNT];
 

@@ -47,7 +47,7 @@ static void assert_open_fails(const char *path, bool create, enum ary_status exp
 	assert_true(strlen(err.text) > 0);
 }
 
-TEST(created_directory_is_private)
+TEST(directory_is_created_with_mode_0700)
 {
 	struct tmpdir_open *fixture = *state;
 	struct ary_dir *dir;
@@ -66,7 +66,7 @@ TEST(created_directory_is_private)
 	ary_dir_close(dir);
 }
 
-TEST(only_the_last_component_is_created)
+TEST(creating_a_directory_fails_if_its_parent_is_missing)
 {
 	struct tmpdir_open *fixture = *state;
 	struct ary_dir *dir;
@@ -114,7 +114,7 @@ TEST(opening_a_non_directory_fails)
 	assert_open_fails(path, true, ARY_IO);
 }
 
-TEST(symbolic_link_is_refused)
+TEST(opening_a_symbolic_link_to_a_directory_is_refused)
 {
 	struct tmpdir_open *fixture = *state;
 	static const char *const names[] = {"link", "link/", "link//"};
@@ -180,7 +180,7 @@ TEST(visitor_can_stop_a_listing)
 	assert_int_equal(names.visits, 1);
 }
 
-TEST(empty_directory_has_no_names)
+TEST(listing_an_empty_directory_visits_no_entry)
 {
 	struct tmpdir_open *fixture = *state;
 	struct names names = {.visits_max = 100};

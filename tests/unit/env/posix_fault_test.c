@@ -194,7 +194,7 @@ static enum ary_status read_cached(void)
 	return status;
 }
 
-TEST(cached_read_is_whole_or_would_block)
+TEST(page_cache_read_returns_would_block_on_a_short_or_failed_read)
 {
 	const struct plan misses[] = {{.failures = 1, .os_errno = EAGAIN},
 				      {.failures = 1, .os_errno = EIO},
@@ -210,7 +210,7 @@ TEST(cached_read_is_whole_or_would_block)
 	}
 }
 
-TEST(cached_read_asks_mincore_without_nowait)
+TEST(page_cache_read_falls_back_to_mincore_if_nowait_is_unsupported)
 {
 	const int refusals[] = {EOPNOTSUPP, ENOSYS, EPERM, EINVAL};
 
@@ -329,7 +329,7 @@ TEST(failed_write_reports_the_bytes_written)
 	}
 }
 
-TEST(failed_read_is_not_the_end_of_the_file)
+TEST(eio_after_a_partial_read_is_an_error_and_not_end_of_file)
 {
 	char got[10];
 	size_t size = 77;

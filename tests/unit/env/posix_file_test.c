@@ -63,7 +63,7 @@ static void assert_refused(struct tmpdir_open *fixture, const char *name, enum a
 	assert_non_null(strstr(err.text, name));
 }
 
-TEST(created_file_is_private_and_empty)
+TEST(file_is_created_empty_with_mode_0600)
 {
 	struct tmpdir_open *fixture = *state;
 	struct ary_file *file = open_file(fixture, "new", ARY_OPEN_CREATE_NEW);
@@ -77,7 +77,7 @@ TEST(created_file_is_private_and_empty)
 	assert_refused(fixture, "new", ARY_OPEN_CREATE_NEW, ARY_EXISTS);
 }
 
-TEST(missing_file_is_not_found)
+TEST(opening_a_missing_file_returns_not_found)
 {
 	assert_refused(*state, "absent", ARY_OPEN_READ, ARY_NOT_FOUND);
 	assert_refused(*state, "absent", ARY_OPEN_WRITE, ARY_NOT_FOUND);
@@ -136,7 +136,7 @@ TEST(offsets_beyond_4_gib_do_not_wrap)
 	assert_int_equal(ary_file_close(file, NULL), ARY_OK);
 }
 
-TEST(impossible_offset_is_an_error)
+TEST(read_write_and_truncate_at_an_overflowing_offset_fail)
 {
 	struct ary_file *file = open_file(*state, "f", ARY_OPEN_CREATE_NEW);
 	char byte = 0;
@@ -152,7 +152,7 @@ TEST(impossible_offset_is_an_error)
 	assert_int_equal(ary_file_close(file, NULL), ARY_OK);
 }
 
-TEST(truncate_cuts_and_grows)
+TEST(truncate_shrinks_a_file_or_extends_it_with_zeros)
 {
 	struct ary_file *file = open_file(*state, "f", ARY_OPEN_CREATE_NEW);
 	char data[8];
@@ -281,7 +281,7 @@ static pid_t start_lessee(const char *path)
 	return child;
 }
 
-TEST(lease_of_another_process_is_waited_for)
+TEST(open_waits_for_another_process_to_release_its_file_lease)
 {
 	struct tmpdir_open *fixture = *state;
 	char path[TMPDIR_PATH_BYTES];

@@ -57,7 +57,7 @@ static void create(struct tmpdir_open *fixture, const char *name, off_t size)
 		skip();
 }
 
-TEST(unlink_frees_in_steps)
+TEST(unlink_truncates_a_large_file_incrementally)
 {
 	struct tmpdir_open *fixture = *state;
 
@@ -77,7 +77,7 @@ static int count_steps_on(struct tmpdir_open *fixture, uint32_t type)
 	return steps;
 }
 
-TEST(local_file_systems_free_in_steps)
+TEST(deleted_file_is_truncated_incrementally_on_local_file_systems)
 {
 	assert_int_equal(count_steps_on(*state, XFS_SUPER_MAGIC), STEPS);
 	assert_int_equal(count_steps_on(*state, BTRFS_SUPER_MAGIC), STEPS);
@@ -85,7 +85,7 @@ TEST(local_file_systems_free_in_steps)
 	assert_int_equal(count_steps_on(*state, TMPFS_MAGIC), STEPS);
 }
 
-TEST(shared_stacked_and_unknown_file_systems_are_not_truncated)
+TEST(deleted_file_is_not_truncated_on_network_overlay_or_unknown_file_systems)
 {
 	assert_int_equal(count_steps_on(*state, FUSE_SUPER_MAGIC), 0);
 	assert_int_equal(count_steps_on(*state, NFS_SUPER_MAGIC), 0);
@@ -96,7 +96,7 @@ TEST(shared_stacked_and_unknown_file_systems_are_not_truncated)
 	assert_int_equal(count_steps_on(*state, 0), 0);
 }
 
-TEST(rename_frees_only_the_file_that_it_has_replaced)
+TEST(rename_incrementally_truncates_only_a_file_that_it_replaces)
 {
 	struct tmpdir_open *fixture = *state;
 
@@ -109,7 +109,7 @@ TEST(rename_frees_only_the_file_that_it_has_replaced)
 	assert_int_equal(steps, STEPS);
 }
 
-TEST(last_close_frees_in_steps)
+TEST(unlinked_file_is_truncated_incrementally_only_at_its_last_close)
 {
 	struct tmpdir_open *fixture = *state;
 	struct ary_file *files[3];
@@ -126,7 +126,7 @@ TEST(last_close_frees_in_steps)
 	assert_int_equal(steps, STEPS);
 }
 
-TEST(hard_link_and_other_reader_keep_the_whole_file)
+TEST(unlink_does_not_truncate_a_file_with_another_hard_link_or_reader)
 {
 	struct tmpdir_open *fixture = *state;
 	char from[TMPDIR_PATH_BYTES], to[TMPDIR_PATH_BYTES], last;

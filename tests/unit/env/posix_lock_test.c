@@ -109,7 +109,7 @@ TEST(lock_file_holds_the_process_id)
 	assert_int_equal(ary_file_close(lock, NULL), ARY_OK);
 }
 
-TEST(second_holder_in_the_process_is_refused)
+TEST(second_lock_attempt_in_the_same_process_is_refused)
 {
 	struct ary_file *lock = take_lock(*state);
 
@@ -183,7 +183,7 @@ TEST(holder_is_reported_even_if_the_lock_file_has_no_pid)
 	assert_int_equal(ary_file_close(lock, NULL), ARY_OK);
 }
 
-TEST(lock_that_is_a_link_is_refused)
+TEST(locking_fails_if_the_lock_file_is_a_symbolic_link)
 {
 	struct tmpdir_open *fixture = *state;
 	char path[TMPDIR_PATH_BYTES];

@@ -80,7 +80,7 @@ static void free_a_mib_and_compete(void)
 	assert_false(is_granted(1, ARY_CLAIM_AT_ONCE));
 }
 
-TEST(a_waiting_claim_goes_first_or_times_out)
+TEST(waiting_memory_claim_precedes_new_claims_or_times_out)
 {
 	assert_false(is_granted(3 * MIB, ARY_CLAIM_READ_MS));
 	assert_int_equal(slept_ms, ARY_CLAIM_READ_MS);
@@ -89,7 +89,7 @@ TEST(a_waiting_claim_goes_first_or_times_out)
 	assert_true(is_granted(3 * MIB, ARY_CLAIM_AT_ONCE));
 }
 
-TEST(claims_always_succeed_if_request_bodies_are_uncapped)
+TEST(memory_claim_is_granted_without_free_room_if_request_bodies_are_uncapped)
 {
 	ary_memory_set_limit(64 * MIB, 1U << ARY_MEMORY_BODIES);
 	assert_true(is_granted(MIB, ARY_CLAIM_AT_ONCE));
@@ -97,7 +97,7 @@ TEST(claims_always_succeed_if_request_bodies_are_uncapped)
 	assert_true(is_granted(MIB, ARY_CLAIM_AT_ONCE));
 }
 
-TEST(above_the_ceiling_only_small_requests_are_admitted)
+TEST(only_small_requests_are_admitted_above_the_memory_ceiling)
 {
 	struct ary_budget budget;
 	struct ary_charge charge = {.budget = &budget};
@@ -136,7 +136,7 @@ static uint8_t *in_guarded_thread(uint8_t *block, size_t size)
 	return resize.block;
 }
 
-TEST(large_allocation_without_room_fails_only_in_a_guarded_thread)
+TEST(large_allocation_under_memory_pressure_fails_only_in_opted_in_threads)
 {
 	uint8_t *block = in_guarded_thread(NULL, ARY_PRESSURE_BLOCK_BYTES);
 
@@ -153,7 +153,7 @@ TEST(large_allocation_without_room_fails_only_in_a_guarded_thread)
 	free(block);
 }
 
-TEST(a_claimed_block_counts_before_its_owner_fills_it)
+TEST(allocated_but_unwritten_block_counts_against_the_memory_limit)
 {
 	const struct ary_pressure_system *system = ary_resident_open();
 

@@ -46,7 +46,7 @@ TEST(exit_status_or_signal_of_the_child_is_returned)
 	assert_int_equal(run("/nonexistent 2>/dev/null", none, "X=1"), 127);
 }
 
-TEST(variables_are_added_and_replaced)
+TEST(environment_override_applies_to_the_child_and_not_the_parent)
 {
 	const struct ary_bytes none = {NULL, 0};
 

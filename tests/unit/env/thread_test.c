@@ -92,7 +92,7 @@ static void count_under_rwlock(void *context)
 	}
 }
 
-TEST(rwlock_excludes_writers)
+TEST(rwlock_gives_each_writer_exclusive_access)
 {
 	struct ary_thread threads[THREADS];
 	struct shared shared;
@@ -178,7 +178,7 @@ static void wait_until_open(void *context)
 	ary_mutex_unlock(&shared->mutex);
 }
 
-TEST(broadcast_wakes_all)
+TEST(condition_broadcast_wakes_all_waiting_threads)
 {
 	struct ary_thread threads[THREADS];
 	struct shared shared;
@@ -196,7 +196,7 @@ TEST(broadcast_wakes_all)
 	release(&shared);
 }
 
-TEST(wait_ends_when_the_time_is_up)
+TEST(timed_condition_wait_times_out_no_earlier_than_requested)
 {
 	struct ary_env *env = ary_env_posix();
 	struct shared shared;
@@ -292,7 +292,7 @@ static struct seen look_from_thread(const char *name)
 	return seen;
 }
 
-TEST(signals_are_blocked_in_the_thread_only)
+TEST(started_thread_blocks_signals_and_its_creator_does_not)
 {
 	static const int signals[] = {SIGTERM, SIGINT, SIGHUP, SIGPIPE, SIGUSR1, SIGALRM};
 	struct seen seen = look_from_thread("looker");
@@ -305,7 +305,7 @@ TEST(signals_are_blocked_in_the_thread_only)
 	}
 }
 
-TEST(thread_has_its_name_cut_to_fit)
+TEST(thread_name_is_set_and_truncated_to_15_characters)
 {
 	struct seen seen = look_from_thread("commit");
 

@@ -74,7 +74,7 @@ TEST(random_blocks_never_overlap)
 	ary_arena_release(&arena);
 }
 
-TEST(block_units_hold_the_size_and_waste_little)
+TEST(block_size_is_rounded_up_by_at_most_an_eighth_plus_8_bytes)
 {
 	struct ary_arena arena;
 
@@ -114,7 +114,7 @@ TEST(reserved_space_serves_blocks_of_any_size_without_malloc)
 	}
 }
 
-TEST(failed_reservation_changes_nothing)
+TEST(reservation_out_of_memory_leaves_the_arena_size_unchanged)
 {
 	struct ary_arena arena;
 

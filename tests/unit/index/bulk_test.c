@@ -335,7 +335,7 @@ static enum ary_status end_failing(struct pair *pair, unsigned long n, bool fore
 	return status;
 }
 
-TEST(bulk_end_survives_an_allocation_that_fails)
+TEST(finishing_a_bulk_load_succeeds_despite_one_failed_allocation)
 {
 	struct ary_bytes *keys = make_keys(3, UNIVERSE);
 
@@ -366,7 +366,7 @@ static void put_number(struct ary_index *index, uint64_t number)
 }
 
 /* The gaps are within the limit, but only without the tree. */
-TEST(load_under_a_memory_limit_defragments_to_fit_the_tree)
+TEST(bulk_load_with_deletes_finishes_within_its_memory_limit)
 {
 	enum { KEYS = 250000, TREE_BYTES = 7 * KEYS, GAP_BYTES = 512 << 10 };
 	struct ary_hash_secret secret = fixed_secret();
@@ -393,7 +393,7 @@ TEST(load_under_a_memory_limit_defragments_to_fit_the_tree)
 }
 
 /* The tree of so many keys needs more than what is left of the last chunk. */
-TEST(bulk_end_reports_out_of_memory)
+TEST(finishing_a_bulk_load_reports_out_of_memory_if_all_allocations_fail)
 {
 	enum { KEYS = 250000 };
 	struct ary_hash_secret secret = fixed_secret();
@@ -411,7 +411,7 @@ TEST(bulk_end_reports_out_of_memory)
 	ary_index_destroy(index);
 }
 
-TEST(put_without_memory_leaves_the_bulk_as_it_was)
+TEST(put_out_of_memory_during_a_bulk_load_adds_no_key)
 {
 	struct ary_bytes *keys = make_keys(4, UNIVERSE);
 	struct pair pair = pair_create(4, keys, UNIVERSE);
@@ -446,7 +446,7 @@ TEST(put_without_memory_leaves_the_bulk_as_it_was)
 }
 
 /* Puts one key into each leaf of a tree built in bulk, again and again, all reserved. */
-TEST(reserved_puts_after_bulk_succeed_without_memory)
+TEST(reserved_puts_after_a_bulk_load_need_no_allocation)
 {
 	enum { KEYS = 50000, GAP = 64, LEAF = 28 };
 	struct ary_hash_secret secret = fixed_secret();
@@ -475,7 +475,7 @@ TEST(reserved_puts_after_bulk_succeed_without_memory)
 	ary_index_destroy(index);
 }
 
-TEST(a_million_bulk_keys_take_48_bytes_each_at_most)
+TEST(million_bulk_loaded_keys_have_at_most_48_bytes_of_overhead_each)
 {
 	const uint64_t all = 1000000 / one_in();
 	const uint64_t hints[] = {all + all / 4, 8 * all};

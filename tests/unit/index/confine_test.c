@@ -50,7 +50,7 @@ TEST(memory_of_deleted_short_keys_is_reused_for_long_keys)
 	ary_index_destroy(index);
 }
 
-TEST(timers_survive_when_their_unused_pages_are_given_back)
+TEST(keys_expire_in_order_after_unused_timer_memory_is_reclaimed)
 {
 	enum { KEYS = 12000, KEPT = 1001 };
 	const struct ary_hash_secret secret = {0};

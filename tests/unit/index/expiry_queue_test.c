@@ -303,7 +303,7 @@ TEST(earliest_timer_and_expired_count_are_right_at_every_queue_size)
 	ary_expiry_queue_release(&own);
 }
 
-TEST(rebase_changes_the_monotonic_expiry_up_to_a_revision)
+TEST(rebase_recomputes_monotonic_deadlines_of_keys_up_to_a_revision)
 {
 	const struct ary_instant now = {{250, 100}};
 
@@ -322,7 +322,7 @@ TEST(rebase_changes_the_monotonic_expiry_up_to_a_revision)
 	expect_stats();
 }
 
-TEST(maximum_expiry_and_size_do_not_corrupt_each_other)
+TEST(entry_with_the_maximum_expiry_or_record_size_reads_back_intact)
 {
 	const struct ary_instant latest = {{(UINT64_C(1) << 53) - 1, (UINT64_C(1) << 43) - 1}};
 	const struct ary_entry entries[] = {
@@ -341,7 +341,7 @@ TEST(maximum_expiry_and_size_do_not_corrupt_each_other)
 
 /* ---- Memory ---- */
 
-TEST(reserved_timers_need_no_more_memory)
+TEST(puts_with_reserved_ttl_timers_need_no_allocation)
 {
 	for (uint64_t number = 0; number < KEYS; number++) {
 		assert_int_equal(reserve(keys, key_of(number)), ARY_OK);
@@ -395,7 +395,7 @@ static void expect_small(uint64_t count)
 }
 
 /* At every load of the hash table. */
-TEST(key_with_a_ttl_takes_at_most_80_bytes)
+TEST(key_with_a_ttl_has_at_most_80_bytes_of_overhead)
 {
 	const uint64_t all = (UINT64_C(1) << 20) / one_in() + 1;
 
@@ -410,7 +410,7 @@ TEST(key_with_a_ttl_takes_at_most_80_bytes)
 }
 
 /* Sessions with long names: each is renewed, expires, and is followed by one with another name. */
-TEST(overwrites_and_new_keys_after_expiry_take_no_more_memory)
+TEST(overwrites_and_new_keys_reuse_the_memory_of_expired_keys)
 {
 	const uint64_t all = 50000 / one_in();
 	struct ary_expired expired;

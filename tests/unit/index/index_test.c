@@ -224,7 +224,7 @@ TEST(page_start_is_inclusive_for_from_and_exclusive_for_after)
 	model_destroy(model);
 }
 
-TEST(reserved_puts_succeed_without_memory)
+TEST(reserved_puts_need_no_allocation)
 {
 	struct model *model = model_create(4, UNIVERSE, make_key);
 	size_t group[400];
@@ -305,7 +305,7 @@ TEST(reserved_puts_that_split_every_leaf_succeed)
 	}
 }
 
-TEST(reserve_without_memory_leaves_all_as_it_was)
+TEST(reserve_out_of_memory_leaves_the_index_unchanged)
 {
 	struct model *model = model_create(5, UNIVERSE, make_key);
 	size_t refused = 0;
@@ -336,7 +336,7 @@ TEST(reserve_without_memory_leaves_all_as_it_was)
 	model_destroy(model);
 }
 
-TEST(put_without_memory_leaves_all_as_it_was)
+TEST(put_out_of_memory_leaves_the_index_unchanged)
 {
 	struct model *model = model_create(6, UNIVERSE, make_key);
 	struct ary_entry entry = {.seq = 1, .location = {2, 3, 4}};
@@ -369,7 +369,7 @@ TEST(put_without_memory_leaves_all_as_it_was)
 	model_destroy(model);
 }
 
-TEST(many_keys_in_one_stripe_are_found)
+TEST(lookups_stay_correct_after_deletes_of_keys_in_one_hash_stripe)
 {
 	enum { KEYS = 3000 };
 	struct ary_hash_secret secret = fixed_secret();
@@ -418,7 +418,7 @@ TEST(memory_of_removed_keys_is_used_again)
 	model_destroy(model);
 }
 
-TEST(a_million_keys_take_48_bytes_each_at_most)
+TEST(million_keys_have_at_most_48_bytes_of_overhead_each)
 {
 	const uint64_t all = 1000000 / one_in();
 	struct ary_hash_secret secret = fixed_secret();

@@ -19,7 +19,7 @@ static void change_lengths(void)
 	}
 }
 
-TEST(longer_keys_get_the_memory_of_removed_ones)
+TEST(memory_of_removed_keys_is_reused_for_longer_keys)
 {
 	change_lengths();
 	check_and_expire();

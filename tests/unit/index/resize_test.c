@@ -26,7 +26,7 @@ static struct ary_bytes key_of(const uint64_t *number)
 	return (struct ary_bytes){(const uint8_t *)number, sizeof(*number)};
 }
 
-TEST(stripe_of_the_least_size_does_not_shrink)
+TEST(hash_table_stripe_does_not_shrink_below_its_minimum_size)
 {
 	const struct ary_hash_secret secret = fixed_secret();
 	struct ary_index *index = ary_index_create(&secret);
@@ -43,7 +43,7 @@ TEST(stripe_of_the_least_size_does_not_shrink)
 	ary_index_destroy(index);
 }
 
-TEST(table_grows_and_shrinks_in_steps)
+TEST(hash_table_grows_and_shrinks_with_bounded_rehashing_per_step)
 {
 	const struct ary_hash_secret secret = fixed_secret();
 	struct ary_index *index = ary_index_create(&secret);

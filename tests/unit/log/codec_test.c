@@ -16,32 +16,32 @@ static int print_versions(void **state)
 
 GROUP(print_versions, NULL);
 
-TEST(implementations_agree_at_every_length_and_alignment)
+TEST(simd_and_portable_codecs_agree_at_every_length_and_alignment)
 {
 	codec_try_lengths();
 }
 
-TEST(implementations_agree_on_a_defect_at_every_position)
+TEST(simd_and_portable_codecs_agree_on_a_bad_byte_at_every_position)
 {
 	codec_try_defects();
 }
 
-TEST(implementations_agree_on_every_byte)
+TEST(simd_and_portable_codecs_agree_on_every_byte)
 {
 	codec_try_bytes();
 }
 
-TEST(implementations_agree_on_every_pair_of_bytes)
+TEST(simd_and_portable_codecs_agree_on_every_pair_of_bytes)
 {
 	codec_try_pairs();
 }
 
-TEST(checksums_agree_at_every_length)
+TEST(crc32c_implementations_agree_at_every_length)
 {
 	codec_try_checksums();
 }
 
-TEST(implementations_agree_on_random_text)
+TEST(simd_and_portable_codecs_agree_on_random_text)
 {
 	codec_try_random();
 }

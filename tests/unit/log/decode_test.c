@@ -105,7 +105,7 @@ static void release(struct reading *reading)
 
 /* ---- What is read ---- */
 
-TEST(unescaped_fields_borrow_from_the_line)
+TEST(fields_without_escapes_are_decoded_without_copying)
 {
 	struct reading r = {0};
 

@@ -255,7 +255,7 @@ static void assert_set_round_trip(struct ary_bytes key, struct ary_bytes value)
 	assert_round_trip(&record);
 }
 
-TEST(lines_are_the_documented_bytes)
+TEST(records_encode_to_the_documented_bytes)
 {
 	for (size_t i = 0; i < sizeof(goldens) / sizeof(goldens[0]); i++) {
 		struct ary_buf buf = {0};
@@ -325,7 +325,7 @@ static void assert_value_field(struct ary_bytes value, const char *field, size_t
 	assert_set_round_trip(BYTES("k"), value);
 }
 
-TEST(value_ends_twenty_bytes_before_the_end_of_the_line)
+TEST(encoded_value_ends_twenty_bytes_before_the_end_of_its_line)
 {
 	assert_value_field(BYTES(""), ",\"value\":\"", 0);
 	assert_value_field(BYTES("plain"), ",\"value\":\"", 5);

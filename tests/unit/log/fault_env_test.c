@@ -149,7 +149,7 @@ static void count_hook(void *context, enum fault_kind kind, const char *name)
 	fault_env_fail(fixture->faults, (struct fault){.kind = kind, .nth = 1});
 }
 
-TEST(hook_comes_before_the_call)
+TEST(hook_runs_before_an_io_call_and_can_make_it_fail)
 {
 	struct fixture *fixture = *state;
 
@@ -161,7 +161,7 @@ TEST(hook_comes_before_the_call)
 	assert_int_equal(fixture->hooks, 1);
 }
 
-TEST(space_and_clock_can_be_set)
+TEST(disk_space_and_wall_clock_can_be_overridden_until_reset)
 {
 	struct fixture *fixture = *state;
 	struct ary_env *env = fault_env_env(fixture->faults);

@@ -30,7 +30,7 @@ TEST(segment_and_temporary_names_are_parsed)
 	}
 }
 
-TEST(lookalike_names_are_classified_as_foreign)
+TEST(names_that_only_resemble_segment_names_are_parsed_as_foreign)
 {
 	static const char *const names[] = {
 		"",

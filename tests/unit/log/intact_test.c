@@ -25,7 +25,7 @@ static const char flipped[] =
 	"\"sha256\":\"0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef\","
 	"\"value\":\"john and jane \\n\"";
 
-TEST(every_flipped_bit_is_refused)
+TEST(record_with_any_flipped_bit_fails_the_integrity_check)
 {
 	struct ary_buf line = {0};
 
@@ -41,7 +41,7 @@ TEST(every_flipped_bit_is_refused)
 	ary_buf_release(&line);
 }
 
-TEST(every_truncation_is_refused)
+TEST(record_truncated_at_either_end_fails_the_integrity_check)
 {
 	struct ary_buf line = {0};
 

@@ -59,7 +59,7 @@ TEST(member_list_has_the_documented_format)
 	ary_buf_release(&text);
 }
 
-TEST(unknown_fields_are_ignored)
+TEST(member_list_parser_ignores_unknown_fields)
 {
 	struct ary_members members;
 

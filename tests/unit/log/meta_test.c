@@ -27,7 +27,7 @@ static void add(struct ary_buf *buf, size_t start, const char *name, const char 
 		fail_msg("%s: %s", name, err.text);
 }
 
-TEST(members_are_sorted_regardless_of_insertion_order)
+TEST(metadata_is_encoded_sorted_by_name_for_any_insertion_order)
 {
 	static const char *const names[] = {"b", "B-c", "a", "!", "z~", "aa"};
 	static const char expected[] =
@@ -49,7 +49,7 @@ TEST(members_are_sorted_regardless_of_insertion_order)
 	}
 }
 
-TEST(iteration_returns_the_added_members)
+TEST(metadata_iteration_returns_the_added_names_and_values)
 {
 	static const struct {
 		const char *name;
@@ -80,7 +80,7 @@ TEST(iteration_returns_the_added_members)
 }
 
 /* Random members: what is walked through is sorted, without doubles, and all that was taken. */
-TEST(random_members_iterate_sorted_and_without_duplicates)
+TEST(random_metadata_iterates_sorted_and_without_duplicate_names)
 {
 	static const char letters[] = "abcAB-";
 	uint32_t random = 2028;
@@ -115,7 +115,7 @@ TEST(random_members_iterate_sorted_and_without_duplicates)
 	}
 }
 
-TEST(invalid_or_duplicate_members_are_refused)
+TEST(adding_invalid_or_duplicate_metadata_is_refused)
 {
 	static const struct {
 		const char *name;
@@ -190,7 +190,7 @@ TEST(size_limit_applies_to_the_encoded_json)
 	ary_buf_release(&buf);
 }
 
-TEST(only_the_canonical_form_is_valid)
+TEST(metadata_validation_accepts_only_canonical_json)
 {
 	static const char *const others[] = {
 		"{}",
@@ -246,7 +246,7 @@ TEST(only_the_canonical_form_is_valid)
 	}
 }
 
-TEST(out_of_memory_is_reported)
+TEST(adding_metadata_reports_out_of_memory_and_leaves_the_buffer_empty)
 {
 	struct ary_buf buf = {0};
 

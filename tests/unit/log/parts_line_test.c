@@ -85,7 +85,7 @@ TEST(part_fields_are_decoded_in_any_order_up_to_their_limits)
 }
 
 /* A part may have a mebibyte, and not one byte more, whoever writes it. */
-TEST(part_beyond_its_limit_is_refused)
+TEST(part_record_over_the_size_limit_is_decoded_as_corrupt)
 {
 	struct reading r = {0};
 	struct ary_buf body = {0};

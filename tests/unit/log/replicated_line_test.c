@@ -20,7 +20,7 @@ static struct ary_record read_line(const char *body)
 	return record;
 }
 
-TEST(fields_are_read_in_any_order)
+TEST(raft_record_fields_are_decoded_in_any_order)
 {
 	struct ary_record record =
 		read_line("{\"term\":7,\"cmd\":\"Term\",\"more\":1,\"time\":4,\"seq\":3");
@@ -38,7 +38,7 @@ TEST(fields_are_read_in_any_order)
 /* The highest `prev` that this seq allows is 4. */
 #define JUMP "{\"seq\":2147483652,\"time\":1,\"cmd\":\"Jump\""
 
-TEST(a_jump_needs_a_prev_far_below_its_seq)
+TEST(seq_jump_record_decodes_only_with_a_prev_far_below_its_seq)
 {
 	static const char *const refused[] = {
 		JUMP,
@@ -59,7 +59,7 @@ TEST(a_jump_needs_a_prev_far_below_its_seq)
 	}
 }
 
-TEST(members_field_is_decoded_without_whitespace)
+TEST(decoding_a_members_record_strips_whitespace_from_the_list)
 {
 	struct ary_record record = read_line("{\"seq\":3,\"time\":4,\"cmd\":\"Members\","
 					     "\"members\": [ {\"id\" : 7 } ]");

@@ -88,7 +88,7 @@ TEST(complete_batches_are_visited_in_order)
 	assert_int_equal(report.seq_last, 10);
 }
 
-TEST(batch_cut_at_any_byte_is_torn_from_its_first_line)
+TEST(scan_discards_the_whole_batch_if_it_is_truncated_at_any_byte)
 {
 	lines_set(&bytes, 1, -1, "a", "1");
 	size_t first = add(2, 4);
@@ -120,7 +120,7 @@ TEST(hole_in_a_batch_discards_the_whole_batch)
 	assert_int_equal(report.end, first);
 }
 
-TEST(line_of_another_write_does_not_complete_a_batch)
+TEST(scan_discards_a_batch_interrupted_by_an_unrelated_record)
 {
 	size_t first = add(2, 4);
 	lines_set(&bytes, 3, -1, "a", "1");

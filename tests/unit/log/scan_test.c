@@ -157,7 +157,7 @@ static size_t add(struct fixture *fixture, uint64_t seq, int64_t durable)
 	return offset;
 }
 
-TEST(good_file_is_visited_in_order)
+TEST(scan_of_an_intact_log_visits_all_records_in_order)
 {
 	struct fixture *fixture = *state;
 
@@ -183,7 +183,7 @@ TEST(empty_file_has_no_lines)
 	assert_int_equal(fixture->report.durable_bytes, 0);
 }
 
-TEST(watermark_is_never_beyond_the_end)
+TEST(scan_clamps_the_durable_offset_to_the_file_size)
 {
 	struct fixture *fixture = *state;
 
@@ -211,7 +211,7 @@ TEST(last_line_cut_at_any_byte_is_a_torn_tail)
 	assert_scan(fixture, 2, whole);
 }
 
-TEST(hole_in_unsynced_tail_is_torn)
+TEST(zeroed_record_after_the_durable_offset_is_a_torn_tail)
 {
 	struct fixture *fixture = *state;
 
@@ -226,7 +226,7 @@ TEST(hole_in_unsynced_tail_is_torn)
 	assert_int_equal(fixture->report.durable_bytes, hole);
 }
 
-TEST(damage_before_a_watermark_is_refused)
+TEST(damage_before_the_durable_offset_fails_the_scan_as_corrupt)
 {
 	struct fixture *fixture = *state;
 	char text[128];
@@ -282,7 +282,7 @@ TEST(lost_newline_invalidates_both_lines)
 	assert_damage(fixture, 1, bad, "after seq 1 and before seq 3");
 }
 
-TEST(hole_is_damage_if_the_next_line_proves_durability)
+TEST(zeroed_record_is_corruption_if_a_later_record_says_it_was_synced)
 {
 	struct fixture *fixture = *state;
 
@@ -383,7 +383,7 @@ TEST(bad_line_after_the_start_offset_is_damage_only_if_proven_durable)
 	}
 }
 
-TEST(malformed_line_with_right_checksum_is_bad)
+TEST(scan_stops_at_a_malformed_record_despite_a_valid_checksum)
 {
 	struct fixture *fixture = *state;
 
@@ -395,7 +395,7 @@ TEST(malformed_line_with_right_checksum_is_bad)
 	assert_damage(fixture, 1, bad, "is empty");
 }
 
-TEST(empty_line_is_bad)
+TEST(scan_stops_at_an_empty_line_between_records)
 {
 	struct fixture *fixture = *state;
 
@@ -487,7 +487,7 @@ TEST(lines_longer_than_the_read_buffer_are_scanned)
 	assert_int_equal(fixture->seqs[10], 11);
 }
 
-TEST(line_over_the_limit_is_bad)
+TEST(scan_stops_at_a_line_over_the_length_limit)
 {
 	struct fixture *fixture = *state;
 

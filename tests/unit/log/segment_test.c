@@ -261,7 +261,7 @@ static void assert_read_only(struct fixture *fixture)
 	assert_int_equal(fault_env_calls(fixture->faults, FAULT_KINDS), 0);
 }
 
-TEST(append_that_cannot_be_undone_is_uncertain)
+TEST(failed_append_whose_truncation_fails_gives_an_unknown_outcome)
 {
 	struct fixture *fixture = *state;
 	struct ary_error error;
@@ -279,7 +279,7 @@ TEST(append_that_cannot_be_undone_is_uncertain)
 	assert_read_only(fixture);
 }
 
-TEST(undo_that_cannot_be_synced_is_uncertain)
+TEST(failed_append_whose_rollback_fsync_fails_gives_an_unknown_outcome)
 {
 	struct fixture *fixture = *state;
 
@@ -294,7 +294,7 @@ TEST(undo_that_cannot_be_synced_is_uncertain)
 	assert_read_only(fixture);
 }
 
-TEST(failed_sync_is_uncertain_for_ever)
+TEST(failed_fsync_gives_an_unknown_outcome_and_makes_the_segment_read_only)
 {
 	struct fixture *fixture = *state;
 	struct ary_buf line = {0};
@@ -398,7 +398,7 @@ TEST(repair_rewrites_a_long_tail_in_chunks)
 	ary_buf_release(&back);
 }
 
-TEST(failed_repair_returns_its_error)
+TEST(tail_repair_reports_read_write_memory_and_fsync_failures)
 {
 	static const struct {
 		enum fault_kind kind;

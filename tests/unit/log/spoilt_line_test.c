@@ -77,7 +77,7 @@ static bool read_both(struct ary_bytes body)
 	return status == ARY_OK;
 }
 
-TEST(both_decoders_agree_on_truncated_lines)
+TEST(fast_and_general_decoders_agree_on_truncated_lines)
 {
 	for (size_t i = 0; i < sizeof(bodies) / sizeof(bodies[0]); i++) {
 		struct ary_bytes body = ary_bytes_of(bodies[i]);
@@ -89,7 +89,7 @@ TEST(both_decoders_agree_on_truncated_lines)
 	}
 }
 
-TEST(both_decoders_agree_on_lines_with_one_changed_character)
+TEST(fast_and_general_decoders_agree_on_lines_with_one_changed_character)
 {
 	static const char others[] = "\"\\09,}x";
 

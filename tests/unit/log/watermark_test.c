@@ -59,7 +59,7 @@ TEST(watermark_round_trips)
 	}
 }
 
-TEST(out_of_range_time_is_clamped)
+TEST(encoding_clamps_an_out_of_range_timestamp)
 {
 	struct ary_watermark mark = example;
 	uint8_t file[ARY_WATERMARK_BYTES];
@@ -119,7 +119,7 @@ static enum ary_status decode_body(const char *body, struct ary_watermark *out)
 	return status;
 }
 
-TEST(unknown_fields_and_another_order_are_read)
+TEST(watermark_with_unknown_and_reordered_fields_is_decoded)
 {
 	struct ary_watermark read;
 

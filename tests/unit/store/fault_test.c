@@ -395,23 +395,23 @@ TEST(workload_reaches_every_injectable_env_call)
 			    (i == FAULT_OPERATION_CACHED || i == FAULT_OPERATION_WRITE_BACK));
 }
 
-TEST(broken_disk_loses_nothing)
+TEST(eio_at_any_io_call_loses_no_data)
 {
 	fail_all((struct fault){.os_errno = EIO});
 }
 
-TEST(full_disk_loses_nothing)
+TEST(enospc_at_any_io_call_loses_no_data)
 {
 	fail_all((struct fault){.os_errno = ENOSPC});
 }
 
-TEST(interrupted_call_loses_nothing)
+TEST(eintr_at_any_io_call_loses_no_data)
 {
 	fail_all((struct fault){.os_errno = EINTR});
 }
 
 /* By halves: a read hands out less than there is, a write takes less than it was given. */
-TEST(short_call_loses_nothing)
+TEST(short_read_or_write_loses_no_data)
 {
 	static const size_t sizes[] = {1, 40};
 

@@ -150,7 +150,7 @@ TEST(sealed_segments_are_opened_read_only)
 	close(fd);
 }
 
-TEST(reserve_holds_when_free_space_is_reported_late)
+TEST(sets_stop_before_the_disk_reserve_even_if_free_space_is_reported_late)
 {
 	static char value[100001];
 	struct store_test *test = *state;

@@ -153,7 +153,7 @@ TEST(a05_failed_unlink_loses_no_later_write)
 }
 
 /* Whatever subset of the old segments a crash kept. */
-TEST(a06_any_subset_of_leftover_segments_is_harmless)
+TEST(a06_segments_left_over_by_compaction_revive_no_deleted_key)
 {
 	char name[16];
 	struct ary_buf old[3];
@@ -195,7 +195,7 @@ TEST(a07_acknowledged_write_was_synced)
 	}
 }
 
-TEST(a08_write_after_a_torn_one_is_whole)
+TEST(a08_write_after_a_partial_write_survives_a_crash)
 {
 	store_test_open(&store);
 	store_test_set(&store, "a", "1");
@@ -230,7 +230,7 @@ TEST(a09_line_without_its_newline_is_discarded)
 }
 
 /* Beyond 4 GiB, in a file that is mostly a hole. */
-TEST(a10_offsets_have_64_bits)
+TEST(a10_segment_appends_and_reads_work_beyond_4_gib)
 {
 	static const uint64_t hole = (UINT64_C(4) << 30) + 7;
 	struct ary_segment *segment;
@@ -304,7 +304,7 @@ TEST(a12_unreadable_directory_fails_the_open)
 	store_test_expect(&store, "a", "1");
 }
 
-TEST(a13_second_opening_is_refused)
+TEST(a13_second_open_of_a_store_fails_as_locked)
 {
 	struct ary_store *second;
 	struct ary_error err;
@@ -369,7 +369,7 @@ TEST(a16_failed_tombstone_write_fails_the_delete)
 	store_test_expect(&store, "a", "1");
 }
 
-TEST(a17_damaged_line_is_not_copied)
+TEST(a17_compaction_fails_as_corrupt_on_a_damaged_record)
 {
 	store_test_open(&store);
 	store_test_set(&store, "a", "1111");
@@ -429,7 +429,7 @@ TEST(b08_new_keys_are_not_counted_as_stale)
 	}
 }
 
-TEST(b09_overwritten_values_are_stale)
+TEST(b09_overwritten_values_count_as_stale_bytes)
 {
 	store.options.rotate_bytes = 1 << 20;
 	store_test_open(&store);

@@ -48,7 +48,7 @@ TEST(budgets_match_the_expected_values_for_each_memory_limit)
 	}
 }
 
-TEST(the_ceiling_is_below_the_limit_until_the_index_outgrows_it)
+TEST(resident_memory_ceiling_exceeds_the_limit_only_for_an_oversized_index)
 {
 	static const uint64_t rows[][3] = {{64, 0, 55},
 					   {64, 34, 55},
@@ -61,7 +61,7 @@ TEST(the_ceiling_is_below_the_limit_until_the_index_outgrows_it)
 				 rows[i][2]);
 }
 
-TEST(index_margin_and_caps_leave_room_for_the_program)
+TEST(all_budgets_together_stay_6_mib_below_the_memory_limit)
 {
 	for (uint64_t limit = 64 * MIB; limit < 65536 * MIB; limit += limit / 7) {
 		for (uint64_t percent = 0; percent <= 100; percent++) {
@@ -77,7 +77,7 @@ TEST(index_margin_and_caps_leave_room_for_the_program)
 	}
 }
 
-TEST(budget_shrinks_with_its_cap_unless_its_option_is_set)
+TEST(body_budget_shrinks_as_the_index_grows_unless_explicitly_configured)
 {
 	struct ary_budget budget;
 

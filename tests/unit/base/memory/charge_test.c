@@ -8,7 +8,7 @@
 
 #define MIB (UINT64_C(1) << 20)
 
-TEST(overdraft_limit_is_exact_to_the_byte)
+TEST(charge_is_granted_up_to_its_overdraft_limit_and_busy_one_byte_above)
 {
 	static const struct {
 		uint64_t max, others, body, most;

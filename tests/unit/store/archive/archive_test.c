@@ -222,7 +222,7 @@ TEST(full_compaction_erases_a_deleted_value_from_every_file)
 	store_test_expect(test, "stays", "for ever");
 }
 
-TEST(files_older_than_the_retention_are_deleted)
+TEST(compaction_deletes_archive_files_older_than_the_retention)
 {
 	struct store_test *test = *state;
 	char names[3][ARY_FILENAME_BYTES];
@@ -251,7 +251,7 @@ TEST(files_older_than_the_retention_are_deleted)
 }
 
 /* What people want back may have been written years ago. */
-TEST(retention_does_not_count_from_the_write_time_of_a_value)
+TEST(value_written_long_ago_stays_in_history_when_just_archived)
 {
 	struct store_test *test = *state;
 
@@ -263,7 +263,7 @@ TEST(retention_does_not_count_from_the_write_time_of_a_value)
 	expect_since(test, 0, gone);
 }
 
-TEST(oldest_files_are_deleted_above_the_size_limit)
+TEST(compaction_deletes_the_oldest_archive_files_above_the_size_limit)
 {
 	struct store_test *test = *state;
 	uint64_t seqs[4];
@@ -313,7 +313,7 @@ TEST(history_survives_the_deletion_of_every_key)
 }
 
 /* The writes after an accident have a tenth of the file system, however large the store was. */
-TEST(later_writes_get_a_margin_before_a_mass_delete_leaves_history)
+TEST(mass_delete_stays_in_history_until_later_writes_fill_a_size_margin)
 {
 	enum { MARGIN_BYTES = 20000 };
 	struct store_test *test = *state;
@@ -358,7 +358,7 @@ TEST(zero_retention_archives_nothing)
 /* ---- What may go wrong ---- */
 
 /* Without room for the file, a compaction is still made. It is more important. */
-TEST(a_full_disk_is_compacted_without_history)
+TEST(enospc_on_the_archive_lets_compaction_succeed_but_drops_history)
 {
 	struct store_test *test = *state;
 
@@ -409,7 +409,7 @@ TEST(enospc_on_a_write_deletes_the_oldest_archive_file)
 
 /* Without a write in between, a second merge may name its file after the seq up to which the first
  * one lost its lines. */
-TEST(trim_deletes_a_file_at_the_history_horizon)
+TEST(trim_deletes_an_archive_file_that_ends_where_history_starts)
 {
 	struct store_test *test = *state;
 	char names[1][ARY_FILENAME_BYTES];
@@ -427,7 +427,7 @@ TEST(trim_deletes_a_file_at_the_history_horizon)
 }
 
 /* Whoever removes files, of any number, gets no wrong answer. */
-TEST(missing_file_advances_the_history_horizon)
+TEST(missing_archive_file_makes_history_start_after_it)
 {
 	struct store_test *test = *state;
 	char names[4][ARY_FILENAME_BYTES];
@@ -459,7 +459,7 @@ TEST(missing_file_advances_the_history_horizon)
 }
 
 /* A file that was cut off has lost its Seal. */
-TEST(truncated_file_advances_the_history_horizon)
+TEST(truncated_archive_file_makes_history_start_after_it)
 {
 	struct store_test *test = *state;
 	char names[2][ARY_FILENAME_BYTES];
@@ -505,7 +505,7 @@ static void forget_fields(struct store_test *test, const char *name, const char 
 }
 
 /* Such a merge has dropped lines, and does not say which. */
-TEST(merge_by_an_older_release_advances_the_history_horizon)
+TEST(history_starts_after_a_compaction_by_an_older_release)
 {
 	struct store_test *test = *state;
 
@@ -536,7 +536,7 @@ TEST(merge_by_an_older_release_advances_the_history_horizon)
 }
 
 /* It need not be the merge with the highest number. */
-TEST(merge_of_a_low_segment_by_an_older_release_advances_the_horizon)
+TEST(history_starts_after_an_older_release_compacts_the_first_segment)
 {
 	struct store_test *test = *state;
 

@@ -197,7 +197,7 @@ TEST(missing_line_is_detected_in_a_file_of_an_older_release)
 	expect_missing(test, &story);
 }
 
-TEST(one_failed_read_costs_no_history)
+TEST(transient_archive_read_error_fails_the_query_but_keeps_history)
 {
 	struct store_test *test = *state;
 	struct story story = tell_story(test);

@@ -169,7 +169,7 @@ TEST(eviction_takes_the_oldest_writes_that_were_not_read)
 	assert_false(has("k99"));
 }
 
-TEST(relocation_keeps_the_reference_bit)
+TEST(recently_read_key_still_escapes_eviction_after_compaction)
 {
 	test.options.rotate_bytes = SIZE;
 	store_test_open(&test);
@@ -208,7 +208,7 @@ TEST(restart_with_a_smaller_size_evicts_the_oldest_of_many_keys)
 	}
 }
 
-TEST(recently_read_large_value_survives_eviction_and_its_parts_count)
+TEST(eviction_drops_an_unread_large_value_and_keeps_a_read_one)
 {
 	struct ary_value value;
 	store_test_open(&test);
@@ -233,7 +233,7 @@ TEST(writers_wait_for_a_slow_compaction)
 	assert_int_equal(end_flood(ARY_OK), 0);
 }
 
-TEST(stop_answers_the_waiting_writers)
+TEST(cache_stop_fails_blocked_writes_with_shutdown)
 {
 	store_test_open(&test);
 	flood_until_held();
@@ -270,7 +270,7 @@ TEST(cache_full_of_locks_refuses_sets_and_accepts_deletes)
 	ary_buf_release(&meta);
 }
 
-TEST(uploads_are_serialized_above_half_of_the_cache_size)
+TEST(upload_waits_while_other_uploads_fill_over_half_of_the_cache)
 {
 	struct ary_upload *uploads[6];
 	struct ary_bytes bytes = {(const uint8_t *)text, 16 * KIB};

@@ -128,7 +128,7 @@ TEST(failed_batch_does_not_affect_others_in_its_group_commit)
 	store_test_expect(&store, "z", NULL);
 }
 
-TEST(single_write_batch_has_batch_semantics)
+TEST(batch_of_one_delete_of_a_missing_key_succeeds_unless_conditional)
 {
 	struct ary_write *missing = write_batch_add(writes, "a", NULL);
 

@@ -37,7 +37,7 @@ static size_t capacity_after_short_groups(struct store_test *test, int count)
 	return test->store->committer.lines.capacity;
 }
 
-TEST(the_buffer_shrinks_only_after_many_short_groups_in_a_row)
+TEST(write_buffer_shrinks_only_after_many_small_commits_in_a_row)
 {
 	struct store_test *test = *state;
 
@@ -52,7 +52,7 @@ TEST(the_buffer_shrinks_only_after_many_short_groups_in_a_row)
 	store_test_expect_filled(test, 3);
 }
 
-TEST(the_buffer_is_freed_at_once_if_memory_is_short)
+TEST(large_write_buffer_is_freed_after_the_commit_if_memory_is_short)
 {
 	struct store_test *test = *state;
 

@@ -213,14 +213,14 @@ static void expect_no_more_syncs(void)
 	store_test_expect(&store, "k", "newest");
 }
 
-TEST(failed_sync_leaves_its_group_uncertain_and_is_not_retried)
+TEST(failed_fsync_gives_its_writes_an_unknown_outcome_and_is_not_retried)
 {
 	fail_sync_of_a_group(EIO);
 	expect_no_more_syncs();
 }
 
 /* Delayed allocation: space may run out as late as that, and the data is lost all the same. */
-TEST(enospc_from_fsync_counts_as_a_failed_sync)
+TEST(enospc_from_fsync_gives_an_unknown_outcome_and_is_not_retried)
 {
 	fail_sync_of_a_group(ENOSPC);
 	expect_no_more_syncs();
@@ -307,7 +307,7 @@ TEST(unsynced_truncation_of_a_refused_write_gives_an_unknown_outcome)
 	fail_to_cut(FAULT_FILE_SYNC);
 }
 
-TEST(disk_reserve_admits_deletes_but_no_sets)
+TEST(free_space_below_the_reserve_refuses_sets_but_accepts_deletes)
 {
 	store.options.disk_reserve_bytes = 1 << 20;
 	store_test_open(&store);
@@ -331,7 +331,7 @@ TEST(disk_reserve_admits_deletes_but_no_sets)
 	store_test_set(&store, "k", "new");
 }
 
-TEST(freed_disk_space_is_usable_at_once)
+TEST(large_write_succeeds_right_after_disk_space_is_freed)
 {
 	static char value[100001];
 

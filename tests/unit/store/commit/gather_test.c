@@ -97,7 +97,7 @@ TEST(group_waits_for_as_many_writes_as_the_previous_group_had)
 	assert_int_equal(store_test_stats(&store).sets, 1 + 2 * PEERS);
 }
 
-TEST(wait_for_a_small_group_ends_after_one_sync_duration)
+TEST(small_group_commit_stops_waiting_for_writes_after_one_fsync_time)
 {
 	store_peers();
 	fault_env_pass_time(store.faults, SYNC_NS);
@@ -105,7 +105,7 @@ TEST(wait_for_a_small_group_ends_after_one_sync_duration)
 	assert_int_equal(store_test_stats(&store).groups, 3);
 }
 
-TEST(wait_for_a_large_group_outlasts_four_sync_durations)
+TEST(large_group_commit_still_waits_for_writes_after_four_fsync_times)
 {
 	store_behind_one(CROWD);
 	fault_env_pass_time(store.faults, 4 * SYNC_NS);
@@ -118,7 +118,7 @@ TEST(wait_for_a_large_group_outlasts_four_sync_durations)
 	assert_int_equal(store_test_stats(&store).groups, 3);
 }
 
-TEST(wait_for_a_large_group_ends_after_five_sync_durations)
+TEST(large_group_commit_stops_waiting_for_writes_after_five_fsync_times)
 {
 	store_behind_one(CROWD);
 	fault_env_pass_time(store.faults, 5 * SYNC_NS);
@@ -126,7 +126,7 @@ TEST(wait_for_a_large_group_ends_after_five_sync_durations)
 	assert_int_equal(store_test_stats(&store).groups, 3);
 }
 
-TEST(a_lone_writer_never_waits)
+TEST(single_writer_commits_without_waiting_for_more_writes)
 {
 	store_test_open(&store);
 	for (int i = 0; i < 3; i++)
@@ -153,7 +153,7 @@ TEST(full_group_commits_without_waiting)
 	expect_no_wait(value);
 }
 
-TEST(commit_thread_job_ends_the_wait_for_more_writes)
+TEST(compaction_ends_the_group_commit_wait_for_more_writes)
 {
 	store_peers();
 	const struct ary_write *write = submit_one();
@@ -175,7 +175,7 @@ TEST(close_ends_the_wait_and_commits_the_pending_write)
 }
 
 /* They would not be in its group. */
-TEST(write_does_not_wait_for_upload_parts)
+TEST(group_commit_after_upload_parts_does_not_wait_for_more_writes)
 {
 	static const uint8_t part[4] = "part";
 
@@ -192,14 +192,14 @@ TEST(write_does_not_wait_for_upload_parts)
 	assert_int_equal(store_test_stats(&store).groups, 4);
 }
 
-TEST(group_without_fsync_does_not_wait)
+TEST(group_commit_without_fsync_does_not_wait_for_more_writes)
 {
 	store.options.durability = ARY_DURABILITY_NEVER;
 	store_peers();
 	expect_no_wait("alone");
 }
 
-TEST(zero_gather_time_disables_the_wait)
+TEST(zero_gather_time_commits_without_waiting_for_more_writes)
 {
 	store.options.gather_us_max = 0;
 	store_peers();

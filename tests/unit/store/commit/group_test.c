@@ -134,7 +134,7 @@ TEST_WITH(key_state_comes_from_the_index_if_no_write_is_pending, setup, teardown
 	expect_present(*state, "", 0);
 }
 
-TEST_WITH(pending_writes_override_the_index, setup, teardown)
+TEST_WITH(key_state_lookup_prefers_a_pending_write_to_the_index, setup, teardown)
 {
 	struct ary_store *store = *state;
 	struct ary_group *group = store->committer.group;
@@ -159,7 +159,7 @@ TEST_WITH(pending_writes_override_the_index, setup, teardown)
 }
 
 /* At its millisecond, whether it is in the index or in the group. */
-TEST_WITH(expired_value_counts_as_missing, setup, teardown)
+TEST_WITH(key_state_lookup_treats_an_expired_value_as_missing, setup, teardown)
 {
 	struct ary_store *store = *state;
 	struct ary_group *group = store->committer.group;
@@ -230,7 +230,7 @@ static uint64_t find(const char *key)
 	return pending != NULL ? pending->seq : 0;
 }
 
-TEST(empty_group_finds_nothing)
+TEST(lookup_in_an_empty_group_finds_no_pending_write)
 {
 	assert_int_equal(find("a"), 0);
 	assert_int_equal(find(""), 0);
@@ -290,7 +290,7 @@ TEST(clear_drops_all_pending_writes)
 }
 
 /* The count of the groups begins again after 2^32 of them. */
-TEST(generation_wraparound_revives_no_old_write)
+TEST(lookup_finds_no_cleared_write_after_the_generation_counter_wraps)
 {
 	lone_group->generation = UINT32_MAX - 1;
 	ary_group_clear(lone_group);

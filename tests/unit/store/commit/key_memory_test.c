@@ -69,7 +69,7 @@ static void expect_bytes(uint64_t bytes)
 	assert_in_range(store_test_stats(&test).memory_keys_bytes, bytes - 2048, bytes + 2048);
 }
 
-TEST(full_store_refuses_only_new_keys_until_some_are_deleted)
+TEST(store_at_its_memory_limit_refuses_only_new_keys_until_deletes)
 {
 	int count = open_full();
 
@@ -82,7 +82,7 @@ TEST(full_store_refuses_only_new_keys_until_some_are_deleted)
 	assert_in_range(fill(count, (struct ary_write){.op = ARY_WRITE_SET}) - count, 15, 22);
 }
 
-TEST(ttls_may_use_half_and_locks_all_of_the_memory_margin)
+TEST(ttls_may_exceed_the_memory_limit_by_half_the_margin_and_locks_by_all)
 {
 	struct ary_buf meta = {0};
 	int count = open_full();
@@ -97,7 +97,7 @@ TEST(ttls_may_use_half_and_locks_all_of_the_memory_margin)
 	ary_buf_release(&meta);
 }
 
-TEST(undo_may_exceed_the_memory_margin_by_half)
+TEST(undo_may_restore_keys_over_the_memory_limit_up_to_150_percent_of_the_margin)
 {
 	int count = open_full();
 
@@ -106,7 +106,7 @@ TEST(undo_may_exceed_the_memory_margin_by_half)
 	expect_bytes(KEYS_BYTES + MARGIN * 3 / 2);
 }
 
-TEST(deletes_make_room_for_later_writes_of_their_group)
+TEST(import_at_the_memory_limit_adds_about_as_many_keys_as_it_deletes)
 {
 	struct ary_buf lines = {0};
 	int count = open_full();
@@ -147,7 +147,7 @@ TEST(transaction_at_the_limit_may_rename_a_key_but_not_add_one)
 	assert_int_equal(ary_store_write(test.store, &first), ARY_OK);
 }
 
-TEST(store_over_its_limit_opens_with_all_keys_and_a_ttl_margin)
+TEST(store_over_its_memory_limit_opens_with_all_keys_and_accepts_some_ttls)
 {
 	int count = open_full();
 

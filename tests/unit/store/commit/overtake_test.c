@@ -89,7 +89,7 @@ static const char *commit(const char *words)
 	return order;
 }
 
-TEST(small_and_large_writes_take_turns)
+TEST(queued_small_writes_overtake_large_ones_without_starving_them)
 {
 	assert_string_equal(commit("a BCDx y z"), "axByzCD");
 }
@@ -100,7 +100,7 @@ TEST(writes_are_not_reordered_after_a_fast_commit)
 	assert_string_equal(commit("a BCx"), "aBCx");
 }
 
-TEST(the_writes_of_a_key_keep_their_order)
+TEST(small_write_does_not_overtake_a_large_write_of_the_same_key)
 {
 	assert_string_equal(commit("a BCcx"), "axBCc");
 }
@@ -114,7 +114,7 @@ TEST(write_does_not_overtake_an_earlier_check_of_its_key)
 	assert_string_equal(commit("a Bxy"), "ayBx");
 }
 
-TEST(a_pipeline_keeps_its_order)
+TEST(small_write_does_not_overtake_a_large_write_of_the_same_pipeline)
 {
 	writes[2].position = 1;
 	writes[3].position = 2;

@@ -73,7 +73,7 @@ static uint64_t groups_of(size_t from)
 }
 
 /* The Set that names an upload is not a small write that others may follow. */
-TEST(queued_parts_share_one_sync_without_small_writes)
+TEST(upload_parts_share_one_group_commit_if_there_are_no_small_writes)
 {
 	struct ary_upload *named = large_begin(store.store);
 

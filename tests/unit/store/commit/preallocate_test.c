@@ -63,7 +63,7 @@ TEST(second_group_commit_preallocates_the_segment)
 	assert_int_equal(store_test_stats(&store).log_bytes, end_of_lines("0.log", &after));
 }
 
-TEST(preallocation_stays_within_its_step_as_the_segment_grows)
+TEST(preallocated_space_never_exceeds_its_setting_as_the_segment_grows)
 {
 	uint64_t size;
 

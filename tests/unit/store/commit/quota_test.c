@@ -34,7 +34,7 @@ static enum ary_status set(struct store_test *test, const struct ary_buf *rules,
 	return ary_store_write(test->store, &write);
 }
 
-TEST(expired_keys_do_not_count)
+TEST(expired_keys_do_not_count_against_the_key_quota)
 {
 	struct store_test *test = *state;
 	struct ary_buf rules = {0};
@@ -48,7 +48,7 @@ TEST(expired_keys_do_not_count)
 	ary_buf_release(&rules);
 }
 
-TEST(one_rule_of_each_set_must_allow_the_whole_write)
+TEST(write_must_fit_size_and_key_quota_of_one_rule_in_each_rule_set)
 {
 	struct store_test *test = *state;
 	struct ary_buf rules = {0};

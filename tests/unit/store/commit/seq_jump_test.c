@@ -74,7 +74,7 @@ static void submit_others(struct ary_write *write)
 	note_done(write);
 }
 
-TEST(write_queued_before_a_move_step_commits_before_the_seq_jump)
+TEST(write_queued_before_a_shard_move_commits_before_its_seq_jump)
 {
 	const struct ary_placement_step first = begin_step("a/", 0);
 	const struct ary_placement_step jumping = begin_step("b/", MOVE);
@@ -95,7 +95,7 @@ TEST(write_queued_before_a_move_step_commits_before_the_seq_jump)
 	assert_true(writes[2].seq > MOVE + ARY_SEQ_JUMP_MIN);
 }
 
-TEST(move_target_with_a_full_disk_accepts_the_claim_but_no_value)
+TEST(shard_with_a_full_disk_starts_an_incoming_move_but_refuses_values)
 {
 	const struct ary_placement_step claim = {
 		.placement = {.prefix = ary_bytes_of("a/"),

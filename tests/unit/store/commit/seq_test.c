@@ -131,7 +131,7 @@ TEST(restarts_without_a_write_jump_to_the_same_seq)
 }
 
 /* If not, a follower would wait for a number that no line has. */
-TEST(jump_recorded_only_by_a_merge_is_repeated_at_restart)
+TEST(seq_stays_above_the_purged_seq_after_crash_compaction_and_restart)
 {
 	struct store_test *test = *state;
 
@@ -216,7 +216,7 @@ TEST(restore_jumps_far_beyond_the_source_seq)
 	store_test_expect(test, "e", "restored");
 }
 
-TEST(restore_retried_after_enospc_still_jumps)
+TEST(restore_retried_after_enospc_still_makes_the_seq_jump)
 {
 	struct store_test *test = *state;
 	struct ary_write write = {.op = ARY_WRITE_SET,
@@ -235,7 +235,7 @@ TEST(restore_retried_after_enospc_still_jumps)
 }
 
 /* A power failure took the Mark of the jump, and left the line behind it. */
-TEST(restore_retried_after_a_torn_write_still_jumps)
+TEST(restore_retried_after_a_torn_write_still_makes_the_seq_jump)
 {
 	struct store_test *test = *state;
 
@@ -253,7 +253,7 @@ TEST(restore_retried_after_a_torn_write_still_jumps)
 	assert_int_equal(test->store->purged_seq, first);
 }
 
-TEST(huge_source_seq_causes_one_capped_jump)
+TEST(restore_with_a_huge_source_seq_makes_one_capped_seq_jump)
 {
 	struct store_test *test = *state;
 
@@ -293,7 +293,7 @@ TEST(a_log_that_has_used_the_last_seq_refuses_writes)
 }
 
 /* A refused write has no effect, on the numbers neither. */
-TEST(restore_with_a_failed_precondition_does_not_jump)
+TEST(restore_with_a_failed_precondition_makes_no_seq_jump)
 {
 	struct store_test *test = *state;
 	struct ary_write write = {

@@ -77,7 +77,7 @@ static void kill_with_witness(struct store_test *test)
 	ary_buf_release(&bytes);
 }
 
-TEST(closed_store_cut_at_any_length_is_refused)
+TEST(log_truncated_anywhere_after_a_clean_close_fails_the_open)
 {
 	struct store_test *test = *state;
 
@@ -149,7 +149,7 @@ TEST(missing_only_segment_fails_the_open)
 }
 
 /* The segment that was sealed last has no successor with a line to confirm it. */
-TEST(truncated_sealed_segment_before_an_empty_one_is_detected)
+TEST(truncated_sealed_segment_before_an_empty_one_fails_the_open)
 {
 	struct store_test *test = *state;
 

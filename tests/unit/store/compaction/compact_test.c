@@ -71,7 +71,7 @@ TEST(merge_keeps_only_live_values)
 	assert_int_equal(store_test_stats(&store).live_bytes, before.live_bytes);
 }
 
-TEST(merge_keeps_seqs)
+TEST(compaction_keeps_the_revision_of_each_key)
 {
 	uint64_t seqs[3];
 
@@ -89,7 +89,7 @@ TEST(merge_keeps_seqs)
 	assert_true(store_test_set(&store, "next", "1") > last);
 }
 
-TEST(merged_file_has_the_documented_form)
+TEST(compacted_segment_has_a_base_header_the_live_records_and_a_seal)
 {
 	char text[64];
 
@@ -149,7 +149,7 @@ TEST(compaction_without_stale_data_changes_no_file)
 	assert_int_equal(store_sum(store.path), sum);
 }
 
-TEST(empty_store_compacts)
+TEST(compaction_of_an_empty_store_succeeds_and_leaves_it_writable)
 {
 	store_test_open(&store);
 	assert_int_equal(store_test_compact(&store).status, ARY_OK);
@@ -244,7 +244,7 @@ TEST(leftover_temporary_file_does_not_block_the_next_merge)
 	expect_harmless(ARY_NO_SPACE);
 }
 
-TEST(files_that_cannot_be_removed_are_harmless)
+TEST(compaction_succeeds_if_its_input_files_cannot_be_deleted)
 {
 	write_history();
 	fault_env_fail(store.faults,
@@ -302,7 +302,7 @@ TEST(failed_directory_sync_makes_the_store_read_only)
 	fail_after_the_merge(FAULT_DIR_SYNC, false);
 }
 
-TEST(damaged_line_stops_a_merge)
+TEST(damaged_record_fails_the_compaction_as_corrupt_and_keeps_the_data)
 {
 	write_history();
 	struct ary_buf log = file_read(store.path, "1.log");
@@ -322,7 +322,7 @@ TEST(damaged_line_stops_a_merge)
 }
 
 /* Not one line of it is damaged; there are too few. */
-TEST(truncated_segment_stops_a_merge)
+TEST(truncated_segment_fails_the_compaction_as_corrupt)
 {
 	write_history();
 	struct ary_buf log = file_read(store.path, "1.log");

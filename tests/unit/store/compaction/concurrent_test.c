@@ -176,7 +176,7 @@ static int ask_until_refused(struct ary_compaction_request *requests, int count)
 	return 0;
 }
 
-TEST(close_ends_a_compaction)
+TEST(close_aborts_a_running_compaction_and_fails_its_requests)
 {
 	static struct ary_compaction_request requests[2000];
 	struct ary_thread closer = {.running = false};
@@ -245,7 +245,7 @@ static void write_round(int round)
 	}
 }
 
-TEST(readers_see_no_wrong_value)
+TEST(reads_during_writes_and_compactions_return_no_wrong_value)
 {
 	struct traffic readers[READERS];
 	_Atomic bool stop = false;

@@ -207,7 +207,7 @@ static void compact_before_the_camera(void)
 	check_history(&store);
 }
 
-TEST(crash_before_any_call_of_a_compaction_changes_nothing)
+TEST(crash_at_any_io_call_of_a_compaction_loses_no_data)
 {
 	write_history();
 	compact_before_the_camera();
@@ -216,7 +216,7 @@ TEST(crash_before_any_call_of_a_compaction_changes_nothing)
 	check_snapshots(check_history);
 }
 
-TEST(crash_in_a_compaction_that_purges_tombstones_changes_nothing)
+TEST(crash_in_a_compaction_that_purges_tombstones_recovers_the_same_keys)
 {
 	store.options.tombstone_ms = 0;
 	write_history();
@@ -227,7 +227,7 @@ TEST(crash_in_a_compaction_that_purges_tombstones_changes_nothing)
 }
 
 /* Everything that was acknowledged before was synced, by `always`. */
-TEST(power_failure_before_any_call_of_a_compaction_changes_nothing)
+TEST(power_failure_at_any_io_call_of_a_compaction_loses_no_data)
 {
 	write_history();
 	char name[NAME_BYTES];
@@ -242,7 +242,7 @@ TEST(power_failure_before_any_call_of_a_compaction_changes_nothing)
 	check_snapshots(check_history);
 }
 
-TEST(crash_in_a_second_compaction_changes_nothing)
+TEST(crash_in_a_second_compaction_loses_no_data)
 {
 	write_history();
 	assert_int_equal(store_test_compact(&store).status, ARY_OK);
@@ -349,7 +349,7 @@ TEST(merge_is_abandoned_if_the_active_segment_cannot_be_synced)
 }
 
 /* All that a crash can leave at once: old segments below a merge, a temporary file, a torn end. */
-TEST(crash_before_any_call_of_a_recovery_changes_nothing)
+TEST(crash_at_any_io_call_of_a_recovery_loses_no_data)
 {
 	write_history();
 	struct ary_buf old = file_read(store.path, "0.log");

@@ -154,7 +154,7 @@ static void expect_versions(const char *key, const char *expected)
 	ary_history_close(history);
 }
 
-TEST(moved_value_is_not_archived_but_its_revision_stays_readable)
+TEST(value_moved_to_another_shard_is_not_archived_but_its_batch_peer_is)
 {
 	struct ary_write other = {.op = ARY_WRITE_SET,
 				  .key = ary_bytes_of("q"),
@@ -178,7 +178,7 @@ TEST(moved_value_is_not_archived_but_its_revision_stays_readable)
 	expect_versions("q", "new batched old ");
 }
 
-TEST(parts_of_a_moved_value_are_not_archived_and_push_out_no_history)
+TEST(large_value_moved_to_another_shard_takes_no_archive_space)
 {
 	store_test_close(&test);
 	test.options.history_bytes_max = LARGE_BYTES;
@@ -197,7 +197,7 @@ TEST(parts_of_a_moved_value_are_not_archived_and_push_out_no_history)
 	expect_at("q", before, ARY_OK, "old");
 }
 
-TEST(moved_parts_are_not_archived_if_their_set_is_in_a_later_merge)
+TEST(parts_moved_to_another_shard_are_not_archived_across_several_merges)
 {
 	struct ary_upload *upload = large_begin(test.store);
 
@@ -217,7 +217,7 @@ TEST(moved_parts_are_not_archived_if_their_set_is_in_a_later_merge)
 	assert_int_equal(count_records(ARY_OP_PART, ""), 0);
 }
 
-TEST(prefix_moved_away_and_back_shows_no_wrong_history)
+TEST(prefix_moved_away_and_back_has_history_only_since_its_return)
 {
 	store_test_set(&test, "p/1", "archived");
 	uint64_t before = store_test_set(&test, "p/1", "moved");
@@ -238,7 +238,7 @@ TEST(prefix_moved_away_and_back_shows_no_wrong_history)
 	expect_versions("p/1", "new - ");
 }
 
-TEST(prefix_that_is_taken_back_keeps_its_history)
+TEST(prefix_keeps_its_history_when_its_shard_move_is_rolled_back)
 {
 	uint64_t before = store_test_set(&test, "p/1", "old");
 
@@ -250,7 +250,7 @@ TEST(prefix_that_is_taken_back_keeps_its_history)
 	expect_at("p/1", before, ARY_OK, "old");
 }
 
-TEST(cancelled_copy_is_not_archived)
+TEST(keys_copied_by_a_cancelled_shard_move_are_not_archived)
 {
 	store_test_set(&test, "p/1", "moved");
 	uint64_t move = move_away("p/1") + 1;

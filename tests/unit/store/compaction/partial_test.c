@@ -120,7 +120,7 @@ TEST(tombstones_are_dropped_if_older_segments_have_no_stale_values)
 	logs_expect(&store, 'd', 0, LOGS_KEYS, logs_value);
 }
 
-TEST(tombstone_of_a_value_merged_before_a_restart_can_be_dropped)
+TEST(tombstone_is_dropped_after_a_restart_if_its_value_was_compacted_away)
 {
 	int a = logs_fill(&store, 'a');
 	logs_fill(&store, 'b');
@@ -169,7 +169,7 @@ static uint64_t find_cleaned(void)
 
 /* After a crash under `never` the numbers jump; no line has such a number before the next write,
  * and after another crash before it, later writes may have lower ones. */
-TEST(cleaned_seq_of_a_merge_stays_below_future_writes)
+TEST(merge_after_a_crash_records_a_cleaned_seq_below_the_next_write)
 {
 	store_test_close(&store);
 	store.options.durability = ARY_DURABILITY_NEVER;
@@ -288,7 +288,7 @@ TEST(leftover_input_of_a_merge_is_not_replayed)
 	logs_expect(&store, 'd', 0, d, logs_value);
 }
 
-TEST(missing_segment_below_a_merge_is_damage)
+TEST(missing_segment_before_a_merged_one_fails_the_open)
 {
 	struct ary_error err;
 
@@ -334,7 +334,7 @@ TEST(segment_count_stays_bounded_under_overwrites)
 
 /* Tombstones do not pile up, however often a key is written and removed above a segment that has
  * too little stale data to be merged. */
-TEST(tombstones_do_not_pile_up)
+TEST(stale_bytes_stay_bounded_under_repeated_set_and_delete)
 {
 	store_test_close(&store);
 	store.options.compact_stale_bytes = 3000;
@@ -384,7 +384,7 @@ TEST(damaged_segment_does_not_block_other_merges)
 }
 
 /* After a merge that could not be read back, later compactions do nothing, and seal no segment. */
-TEST(compaction_seals_no_segments_once_merges_are_disabled)
+TEST(retries_after_an_unreadable_merge_output_fail_without_piling_up_segments)
 {
 	int a = logs_fill(&store, 'a');
 	logs_set(&store, 'a', 1, a);

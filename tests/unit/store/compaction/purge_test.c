@@ -105,7 +105,7 @@ static void delete_before_uncommitted_write(uint64_t wait_ms)
 	node_commit(&follower, seq);
 }
 
-TEST(failed_seal_fails_the_full_compaction)
+TEST(full_compaction_on_a_follower_is_busy_until_its_last_entry_commits)
 {
 	delete_before_uncommitted_write(SHORT_WAIT_MS);
 	assert_int_equal(store_test_compact_full(&follower.test).status, ARY_BUSY);
@@ -116,7 +116,7 @@ TEST(failed_seal_fails_the_full_compaction)
 	assert_false(store_has_text(follower.test.path, SECRET));
 }
 
-TEST(follower_under_load_purges_the_deleted_value)
+TEST(full_compaction_on_a_follower_under_load_erases_a_deleted_value)
 {
 	struct ary_compaction_report report;
 
@@ -137,7 +137,7 @@ TEST(follower_under_load_purges_the_deleted_value)
 	assert_false(store_has_text(follower.test.path, SECRET));
 }
 
-TEST(waiting_compaction_can_be_cancelled)
+TEST(full_compaction_waiting_for_an_uncommitted_entry_can_be_cancelled)
 {
 	struct compaction compaction;
 

@@ -75,7 +75,7 @@ TEST(slow_compaction_can_be_cancelled)
 }
 
 /* Who wants all of it is not content with a compaction that leaves some. */
-TEST(full_request_waits_for_a_full_compaction)
+TEST(full_compaction_requested_after_a_partial_one_leaves_no_stale_bytes)
 {
 	struct compaction partial;
 	struct compaction full;

@@ -49,7 +49,7 @@ static void count_steps(void *context, enum fault_kind kind, const char *name)
 		steps[strcmp(name, merged_name) == 0]++;
 }
 
-TEST(merged_segment_and_archive_are_written_back_in_steps)
+TEST(compaction_flushes_its_segment_and_archive_file_incrementally)
 {
 	struct store_test *test = *state;
 	static atomic_int steps[2];
@@ -107,7 +107,7 @@ static void note_close(void *context, enum fault_kind kind, const char *name)
 	ary_latch_open(&closing->latch);
 }
 
-TEST(last_reader_of_a_replaced_segment_does_not_close_the_file)
+TEST(compacted_segment_is_closed_by_another_thread_than_its_last_reader)
 {
 	struct store_test *test = *state;
 	struct ary_log_cursor cursor = {0};

@@ -9,7 +9,7 @@
 
 EACH(store_test_setup, store_test_teardown);
 
-TEST(crashes_and_refused_writes_leave_a_store_blank)
+TEST(store_counts_as_never_written_after_crashes_and_refused_writes)
 {
 	struct store_test *test = *state;
 	struct ary_write remove = {.op = ARY_WRITE_REMOVE, .key = ary_bytes_of("missing")};
@@ -23,7 +23,7 @@ TEST(crashes_and_refused_writes_leave_a_store_blank)
 	}
 }
 
-TEST(a_store_whose_keys_are_purged_is_not_blank)
+TEST(store_counts_as_written_even_after_all_its_keys_are_purged)
 {
 	struct store_test *test = *state;
 

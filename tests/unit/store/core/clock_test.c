@@ -119,7 +119,7 @@ TEST(new_ttls_use_the_corrected_clock_after_a_clock_was_ahead)
 }
 
 /* The lines are synced together with the result of a write that changes nothing. */
-TEST(expiries_under_a_fast_clock_become_visible_to_watchers)
+TEST(expiries_made_while_the_clock_was_ahead_advance_the_visible_revision)
 {
 	struct store_test *test = *state;
 
@@ -160,7 +160,7 @@ TEST(crash_between_expire_records_revives_no_value)
 }
 
 /* Until the lines can be stored, the store's time stands still. */
-TEST(store_time_does_not_go_back_until_expire_records_fit_on_disk)
+TEST(expired_keys_stay_expired_if_the_clock_goes_back_on_a_full_disk)
 {
 	struct store_test *test = *state;
 	struct ary_write write = {.op = ARY_WRITE_SET, .key = ary_bytes_of("new")};

@@ -127,7 +127,7 @@ static void race_to_create(void *context)
 	}
 }
 
-TEST(create_only_has_one_winner)
+TEST(racing_create_if_absent_writes_have_one_winner_per_key)
 {
 	int won = 0;
 
@@ -211,14 +211,14 @@ static void list_and_write(void *context)
 	}
 }
 
-TEST(lists_stats_and_compactions_run_beside_writes)
+TEST(concurrent_lists_stats_and_compactions_lose_no_written_key)
 {
 	store_test_open(&store);
 	run_workers(list_and_write);
 	assert_int_equal(store_test_stats(&store).keys, THREADS * ROUNDS);
 }
 
-TEST(full_queue_returns_busy_and_then_drains)
+TEST(full_write_queue_returns_busy_and_accepts_writes_once_drained)
 {
 	struct write_batch *batch = write_batch_create();
 	size_t counts[2] = {0, 0};
@@ -281,7 +281,7 @@ TEST(a_queue_at_its_memory_cap_takes_only_small_writes)
 }
 
 /* More than one group can hold, answered in order and none forgotten. */
-TEST(long_queue_is_answered_in_order)
+TEST(thousands_of_queued_writes_commit_in_submission_order)
 {
 	struct write_batch *batch = write_batch_create();
 	char text[16];

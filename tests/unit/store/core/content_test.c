@@ -87,7 +87,7 @@ struct refusal {
 	const char *word;
 };
 
-TEST(invalid_attributes_are_refused)
+TEST(write_with_an_invalid_type_encoding_metadata_digest_or_ttl_is_refused)
 {
 	static const uint8_t text[ARY_META_BYTES_MAX + 1] = {'{'};
 	const struct refusal rows[] = {
@@ -124,7 +124,7 @@ static void set_clocks(struct store_test *test, uint64_t wall_ms)
 	fault_env_hold_clock(test->faults, true);
 }
 
-TEST(ttl_begins_at_the_commit)
+TEST(ttl_counts_from_the_commit_time_and_is_clamped_to_the_maximum)
 {
 	struct store_test *test = *state;
 	struct ary_write write = {.op = ARY_WRITE_SET, .key = ary_bytes_of("k"), .ttl_ms = 1500};

@@ -289,7 +289,7 @@ static void end_another(void *context, enum fault_kind kind, const char *name)
 }
 
 /* What ends during the sync of the group before waits for others as that did. */
-TEST(expiry_during_a_sync_also_waits_to_be_batched)
+TEST(key_that_expires_during_an_fsync_gets_its_expire_record_after_a_delay)
 {
 	struct store_test *test = *state;
 
@@ -331,7 +331,7 @@ TEST(expire_records_join_the_next_group_commit)
 }
 
 /* Who only reads leaves the log alone, and is answered as anybody else. */
-TEST(no_expiry_writes_option_hides_values_without_writing)
+TEST(no_expiry_writes_option_hides_expired_values_without_logging_them)
 {
 	struct store_test *test = *state;
 

@@ -108,7 +108,7 @@ static unsigned long first_upload(struct store_test *test)
 }
 
 /* The open takes the value from SNAPSHOT, and reads only the last segment. */
-TEST(record_reusing_an_upload_from_the_hint_file_fails_the_open)
+TEST(log_record_that_reuses_a_finished_upload_id_fails_the_open)
 {
 	static const struct {
 		const char *begin;
@@ -146,7 +146,7 @@ TEST(record_reusing_an_upload_from_the_hint_file_fails_the_open)
 }
 
 /* The line keeps its place, size, seq and key, and has a valid checksum. */
-TEST(a_line_that_was_edited_into_a_large_value_is_damage)
+TEST(get_reports_corrupt_if_a_record_was_edited_to_refer_to_parts)
 {
 	struct store_test *test = *state;
 	struct ary_buf line = {0};
@@ -228,7 +228,7 @@ TEST(upload_is_invisible_until_its_final_set)
 }
 
 /* A precondition that does not hold leaves the upload as it was, so that it may be tried again. */
-TEST(preconditions_are_checked_at_the_final_set)
+TEST(upload_preconditions_are_checked_when_the_upload_is_completed)
 {
 	struct store_test *test = *state;
 	struct ary_upload *upload = large_begin(test->store);
@@ -308,7 +308,7 @@ static void end_upload(struct store_test *test, struct ary_upload *upload, enum 
 	ary_upload_close(upload);
 }
 
-TEST(orphaned_parts_count_as_stale)
+TEST(parts_of_abandoned_deleted_or_replaced_values_count_as_stale)
 {
 	static const enum way ways[] = {NEVER_NAMED, REMOVED, REPLACED, REMOVED_UNDER_ITS_UPLOAD};
 	struct store_test *test = *state;
@@ -343,7 +343,7 @@ TEST(overwritten_large_value_loses_its_parts_at_compaction)
 	large_expect(test->store, "k", 2, 333);
 }
 
-TEST(the_table_shrinks_and_finds_the_values_that_remain)
+TEST(parts_table_shrinks_after_deletes_and_other_values_stay_readable)
 {
 	enum { VALUES = 200, KEPT = 3 };
 	struct store_test *test = *state;
@@ -560,7 +560,7 @@ TEST(part_can_be_retried_after_out_of_memory)
 }
 
 /* A part that the disk has damaged is never given out, and verifying finds it. */
-TEST(damaged_part_is_reported_as_corrupt)
+TEST(read_of_a_damaged_part_reports_corrupt_and_other_parts_stay_readable)
 {
 	struct store_test *test = *state;
 	struct ary_value value;

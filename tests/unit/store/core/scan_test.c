@@ -137,7 +137,7 @@ TEST(scan_ended_by_its_visitor_is_not_marked_as_truncated)
 }
 
 /* Prefixes without keys take time, too. */
-TEST(many_prefixes_are_scanned_in_steps)
+TEST(scan_of_many_prefixes_is_paged_and_visits_every_live_key)
 {
 	struct store_test *test = *state;
 	struct visited visited = {.end_after = SIZE_MAX};
@@ -178,7 +178,7 @@ TEST(many_prefixes_are_scanned_in_steps)
 	ary_prefixes_release(&only);
 }
 
-TEST(out_of_memory_is_reported)
+TEST(scan_returns_no_memory_if_an_allocation_fails)
 {
 	struct store_test *test = *state;
 	struct visited visited = {.end_after = SIZE_MAX};

@@ -240,7 +240,7 @@ static void fill(struct ary_segment_entry *entry, uint64_t removed_ms)
 	entry->removed_ms = removed_ms;
 }
 
-TEST(cached_sums_follow_each_change)
+TEST(cached_byte_totals_stay_correct_after_appends_deletes_and_merges)
 {
 	struct ary_segment_entry *merge = ARY_NEW(struct ary_segment_entry);
 

@@ -169,7 +169,7 @@ static enum ary_status check_merges(size_t last)
 }
 
 /* Segments 1, 2 and 3 are merges. Segment 2 was merged last, and knows the others. */
-TEST(last_merge_detects_outdated_copies_of_other_merged_segments)
+TEST(merge_check_reports_corrupt_if_a_segment_is_an_outdated_copy)
 {
 	make_log(0, false);
 	uint64_t first = make_counted(1, 20, 4, 0);
@@ -260,7 +260,7 @@ TEST(merge_covered_by_a_later_merge_is_obsolete)
 	ary_inventory_release(&inventory);
 }
 
-TEST(gap_below_a_merge_is_damage)
+TEST(load_reports_corrupt_for_a_missing_segment_before_a_merged_one)
 {
 	make_log(0, false);
 	make_merge(4, 2);
@@ -270,7 +270,7 @@ TEST(gap_below_a_merge_is_damage)
 }
 
 /* A merge that claims to replace higher segments has no meaning, and stands only for itself. */
-TEST(merge_that_claims_higher_segments_replaces_none)
+TEST(merged_segment_with_a_base_above_its_number_makes_none_obsolete)
 {
 	struct ary_inventory inventory;
 
@@ -282,28 +282,28 @@ TEST(merge_that_claims_higher_segments_replaces_none)
 	ary_inventory_release(&inventory);
 }
 
-TEST(gap_in_segment_numbers_is_damage)
+TEST(load_reports_corrupt_for_a_gap_in_segment_numbers)
 {
 	make_log(0, false);
 	make_log(2, false);
 	expect_corrupt("1.log");
 }
 
-TEST(gap_after_a_base_segment_is_damage)
+TEST(load_reports_corrupt_for_a_gap_after_a_base_segment)
 {
 	make_log(4, true);
 	make_log(6, false);
 	expect_corrupt("5.log");
 }
 
-TEST(missing_first_segment_is_damage)
+TEST(load_reports_corrupt_for_a_missing_first_segment)
 {
 	make_log(1, false);
 	expect_corrupt("0.log");
 }
 
 /* A Base line that is damaged, or another segment's, does not count. */
-TEST(damaged_or_misplaced_base_record_is_not_trusted)
+TEST(load_requires_earlier_segments_if_a_base_header_is_damaged_or_misnumbered)
 {
 	make_log(3, true);
 	file_flip(tmpdir.path, "3.log", 10, 0x01);
@@ -360,7 +360,7 @@ TEST(load_reports_io_errors_and_out_of_memory)
 
 /* Only the JSON library can read such a line, and that needs memory. If the merge were overlooked,
  * the segments that it replaced would count again. */
-TEST(merge_is_not_overlooked_when_memory_is_out)
+TEST(load_out_of_memory_fails_rather_than_overlook_a_merged_segment)
 {
 	struct ary_inventory inventory;
 	struct ary_buf line = {0};
@@ -385,7 +385,7 @@ TEST(merge_is_not_overlooked_when_memory_is_out)
 	ary_inventory_release(&inventory);
 }
 
-TEST(failed_cleanup_returns_its_error)
+TEST(removal_of_unused_files_returns_the_unlink_error)
 {
 	struct ary_inventory inventory;
 

@@ -125,7 +125,7 @@ TEST(flipped_or_truncated_term_file_is_reported_as_corrupt)
 	}
 }
 
-TEST(unknown_fields_are_ignored)
+TEST(reading_the_term_file_ignores_unknown_fields)
 {
 	struct ary_vote vote;
 

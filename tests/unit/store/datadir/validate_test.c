@@ -114,13 +114,13 @@ static void expect_damage(struct store_test *test, const struct row *row)
 	store_erase(test->path);
 }
 
-TEST(misplaced_lines_are_refused)
+TEST(log_with_records_in_invalid_positions_is_refused_as_corrupt)
 {
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
 		expect_damage(*state, &rows[i]);
 }
 
-TEST(invalid_raft_records_are_refused)
+TEST(log_with_invalid_raft_records_is_refused_as_corrupt)
 {
 	struct store_test *test = *state;
 
@@ -130,7 +130,7 @@ TEST(invalid_raft_records_are_refused)
 		expect_damage(test, &replicated_rows[i]);
 }
 
-TEST(a_value_that_was_replaced_may_lack_parts)
+TEST(verify_and_open_accept_missing_parts_of_a_replaced_or_deleted_value)
 {
 	struct store_test *test = *state;
 
@@ -248,7 +248,7 @@ static void make_log_of_key(struct store_test *test, const char *key, size_t siz
 }
 
 /* The longest key that the index holds is read, one byte more is refused. */
-TEST(key_too_long_for_the_index_is_refused)
+TEST(logged_key_too_long_for_the_index_fails_the_open)
 {
 	static char key[ARY_INDEX_KEY_BYTES_MAX + 2];
 	const char *words[3] = {"0.log", "seq 2: the key is too long", NULL};
@@ -277,7 +277,7 @@ static void expect_refused(struct store_test *test, struct ary_write *write,
 	assert_int_equal(file_bytes(test->path, "0.log"), bytes);
 }
 
-TEST(writes_beyond_the_limits_are_refused)
+TEST(write_with_a_bad_key_size_value_size_or_type_is_refused)
 {
 	static const uint8_t text[300] = {'x'};
 	struct store_test *test = *state;

@@ -98,7 +98,7 @@ static void expect(uint64_t after, const char *prefix, const char *expected)
 	ary_feed_close(feed);
 }
 
-TEST(feed_of_an_empty_store_sends_only_a_mark)
+TEST(feed_of_an_empty_store_sends_only_the_caught_up_mark)
 {
 	expect(0, "", "mark ");
 }
@@ -159,7 +159,7 @@ TEST(resume_from_a_future_seq_gets_a_reset_and_all_keys)
 	expect(last + 1, "", "reset +a=1 mark ");
 }
 
-TEST(parts_come_before_their_set)
+TEST(feed_sends_the_parts_of_a_large_value_before_its_set_record)
 {
 	store_test_close(&store);
 	store.options.part_bytes = 100;
@@ -209,7 +209,7 @@ static void expect_until_mark(struct ary_feed *feed, const char *expected, uint6
 }
 
 /* Otherwise a backup never ends while clients write faster than it reads. */
-TEST(replaced_large_values_do_not_postpone_the_mark)
+TEST(feed_sends_large_values_replaced_mid_sync_and_ends_at_the_same_revision)
 {
 	struct ary_feed *feed = open_before_large_values();
 	uint64_t end = ary_visibility_seq(store.store);
@@ -242,7 +242,7 @@ static void fail_memory_after_sync(void *context, enum fault_kind kind, const ch
 		ary_alloc_fail_at(1, false);
 }
 
-TEST(large_value_that_cannot_be_pinned_postpones_the_mark)
+TEST(feed_out_of_memory_for_a_deleted_large_value_sends_the_delete_instead)
 {
 	struct ary_feed *feed = open_before_large_values();
 
@@ -254,7 +254,7 @@ TEST(large_value_that_cannot_be_pinned_postpones_the_mark)
 	ary_feed_close(feed);
 }
 
-TEST(feed_ends_at_its_limit)
+TEST(feed_stops_at_its_revision_limit_and_resumes_when_it_is_raised)
 {
 	store_test_set(&store, "a", "1");
 	uint64_t limit = store_test_set(&store, "b", "1");
@@ -402,7 +402,7 @@ static void remove_moved_key(void *context, enum fault_kind kind, const char *na
 	ary_feed_close(feed);
 }
 
-TEST(key_removed_during_a_merge_is_gone)
+TEST(feed_omits_a_key_deleted_during_a_compaction)
 {
 	store_test_close(&store);
 	store.options.durability = ARY_DURABILITY_NEVER;

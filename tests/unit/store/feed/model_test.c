@@ -363,23 +363,23 @@ static void run_on(enum ary_feed_path forced)
 	run(wanted_resumptions());
 }
 
-TEST(state_is_exact_at_each_mark_of_a_scan)
+TEST(watcher_of_a_log_scan_matches_the_store_at_each_caught_up_mark)
 {
 	run_on(ARY_FEED_SCAN);
 }
 
-TEST(state_is_exact_at_each_mark_through_the_index)
+TEST(watcher_reading_by_index_matches_the_store_at_each_caught_up_mark)
 {
 	run_on(ARY_FEED_INDEX);
 }
 
-TEST(state_is_exact_at_each_mark_with_an_automatic_read_path)
+TEST(watcher_choosing_scan_or_index_matches_the_store_at_each_caught_up_mark)
 {
 	run_on(ARY_FEED_CHEAPER);
 }
 
 /* Some of what readers have seen may be lost. They begin again then. */
-TEST(state_is_exact_after_power_failures)
+TEST(resumed_watcher_matches_the_store_after_power_failures)
 {
 	cuts_power = true;
 	for (int i = 0; i < 10; i++) {

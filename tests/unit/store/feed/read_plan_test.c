@@ -139,7 +139,7 @@ TEST(first_sync_reads_only_the_records_of_its_prefix)
 	ary_prefixes_release(&filter);
 }
 
-TEST(a_plan_of_several_steps_has_each_key_once)
+TEST(first_sync_of_many_keys_sends_one_line_per_key_without_a_log_scan)
 {
 	scatter();
 	fill("many/", MANY_KEYS - 1, 1);
@@ -191,7 +191,7 @@ TEST(only_a_scanning_feed_reports_seqs_left_to_scan)
 	}
 }
 
-TEST(a_first_sync_stays_cheap_after_a_compaction_and_a_write)
+TEST(first_sync_reads_few_bytes_despite_a_compaction_and_a_write)
 {
 	struct ary_feed_item item;
 
@@ -243,7 +243,7 @@ TEST(exhausted_memory_budget_makes_only_large_feeds_fall_back_to_a_scan)
 	ary_memory_set_limit(0, 0);
 }
 
-TEST(a_resume_finds_its_position_with_short_reads)
+TEST(resume_near_the_end_of_a_long_log_reads_at_most_64_kib)
 {
 	uint64_t seq = fill("a/", 4000, 800);
 

@@ -125,7 +125,7 @@ static void expect_first_key(struct store_test *test, struct ary_feed *feed, uin
 	assert_int_equal(item.seq, seq);
 }
 
-TEST(repeated_purges_do_not_starve_a_scanning_feed)
+TEST(scanning_feed_delivers_its_first_key_despite_repeated_tombstone_purges)
 {
 	struct store_test *test = *state;
 
@@ -139,7 +139,7 @@ TEST(repeated_purges_do_not_starve_a_scanning_feed)
 
 /* The read plan takes more than one call, so each purge discards it. The feed must fall back to
  * the scan. A feed that began with the scan would not pause, because its keys come first. */
-TEST(repeated_purges_do_not_starve_a_feed_that_reads_the_index)
+TEST(index_feed_delivers_its_first_key_despite_repeated_tombstone_purges)
 {
 	struct store_test *test = *state;
 
@@ -151,7 +151,7 @@ TEST(repeated_purges_do_not_starve_a_feed_that_reads_the_index)
 			 store_test_seq(test, "k0"));
 }
 
-TEST(full_disk_purges_tombstones_at_once)
+TEST(compaction_on_a_full_disk_purges_tombstones_before_retention_ends)
 {
 	struct store_test *test = *state;
 
@@ -170,7 +170,7 @@ TEST(full_disk_purges_tombstones_at_once)
 	assert_int_equal(test->store->purged_seq, removed);
 }
 
-TEST(dropping_a_superseded_tombstone_keeps_the_purged_seq)
+TEST(dropping_the_tombstone_of_a_recreated_key_leaves_the_purged_seq)
 {
 	struct store_test *test = *state;
 

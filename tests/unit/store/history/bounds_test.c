@@ -68,7 +68,8 @@ static size_t count_descriptors(void)
 	return count;
 }
 
-TEST_WITH(many_files_need_few_descriptors, store_test_setup, store_test_teardown)
+TEST_WITH(undo_across_many_archive_files_works_under_a_low_descriptor_limit, store_test_setup,
+	  store_test_teardown)
 {
 	struct store_test *test = *state;
 	struct ary_buf lines = {0};
@@ -92,7 +93,7 @@ TEST_WITH(many_files_need_few_descriptors, store_test_setup, store_test_teardown
 	ary_buf_release(&lines);
 }
 
-TEST_WITH(file_deleted_during_a_query_gives_a_forgotten_error, store_test_setup,
+TEST_WITH(query_fails_as_forgotten_if_compaction_deletes_its_archive_file, store_test_setup,
 	  store_test_teardown)
 {
 	struct store_test *test = *state;
@@ -130,7 +131,7 @@ static bool always(void *context)
 }
 
 /* Each range reads all changes, and the history thread serves no other query during a call. */
-TEST_WITH(undo_reads_one_key_range_per_call, store_test_setup, store_test_teardown)
+TEST_WITH(undo_listing_is_paged_by_keys_max, store_test_setup, store_test_teardown)
 {
 	struct store_test *test = *state;
 	const struct ary_history_changes_options options = {.when = {true, 0},

@@ -55,8 +55,8 @@ static void expect_at(struct store_test *test, uint64_t time_ms, const char *key
 	ary_history_close(history);
 }
 
-TEST_WITH(write_under_a_slow_clock_fails_only_ambiguous_reads, store_test_setup,
-	  store_test_teardown)
+TEST_WITH(reads_by_time_fail_only_if_ambiguous_after_a_write_with_the_clock_behind,
+	  store_test_setup, store_test_teardown)
 {
 	struct store_test *test = *state;
 
@@ -74,7 +74,8 @@ TEST_WITH(write_under_a_slow_clock_fails_only_ambiguous_reads, store_test_setup,
 	}
 }
 
-TEST_WITH(a_write_under_a_clock_ahead_hides_no_later_change, store_test_setup, store_test_teardown)
+TEST_WITH(read_by_time_finds_changes_after_a_write_with_the_clock_ahead, store_test_setup,
+	  store_test_teardown)
 {
 	struct store_test *test = *state;
 
@@ -87,7 +88,7 @@ TEST_WITH(a_write_under_a_clock_ahead_hides_no_later_change, store_test_setup, s
 	expect_at(test, NOW_MS - HOUR_MS, "a", "third");
 }
 
-TEST_WITH(read_under_a_slow_clock_is_refused_instead_of_finding_nothing, store_test_setup,
+TEST_WITH(read_by_time_with_the_clock_behind_is_refused_rather_than_not_found, store_test_setup,
 	  store_test_teardown)
 {
 	struct store_test *test = *state;

@@ -254,7 +254,8 @@ TEST_WITH(ambiguous_read_at_an_unarchived_revision_is_refused, setup, store_test
 	assert_string_equal(get(test, "ttl", revision(seq)), GONE);
 }
 
-TEST_WITH(restore_of_an_excepted_key_still_bounds_reads_by_time, setup, store_test_teardown)
+TEST_WITH(read_at_a_time_before_the_restore_of_an_excepted_key_is_refused, setup,
+	  store_test_teardown)
 {
 	struct store_test *test = *state;
 	struct ary_write restore = {.op = ARY_WRITE_SET,
@@ -276,7 +277,7 @@ TEST_WITH(restore_of_an_excepted_key_still_bounds_reads_by_time, setup, store_te
 	assert_string_equal(get(test, "quiet", revision(1800000000)), GONE);
 }
 
-TEST_WITH(longest_prefix_lists_fit_by_folding_old_horizons, setup, store_test_teardown)
+TEST_WITH(changing_maximal_except_lists_drops_the_oldest_history, setup, store_test_teardown)
 {
 	static char list[ARY_EXCEPT_LIST_BYTES_MAX + 2];
 	struct store_test *test = *state;
@@ -308,7 +309,7 @@ TEST_WITH(longest_prefix_lists_fit_by_folding_old_horizons, setup, store_test_te
 	assert_int_equal(ary_except_list_check(list, NULL), ARY_INVALID);
 }
 
-TEST(unparsable_except_field_falls_back_to_the_latest_horizon)
+TEST(unparsable_except_field_makes_history_start_at_the_latest_omission)
 {
 	static const struct ary_horizons none;
 	struct ary_horizons_update update = {.except_bits = 2};
@@ -347,7 +348,8 @@ static void expect_step(struct store_test *test, const struct step *step, bool i
 	}
 }
 
-TEST_WITH(answers_are_right_while_the_option_changes, setup, store_test_teardown)
+TEST_WITH(history_reads_are_correct_or_refused_while_excepted_prefixes_change, setup,
+	  store_test_teardown)
 {
 	static const char *const lists[] = {NULL, "a/", "a/1,b", "b,a/2,a"};
 	static struct step steps[STEPS];

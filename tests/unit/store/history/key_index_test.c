@@ -342,7 +342,7 @@ static void write_three_keys(void)
 }
 
 /* A reader that searches all lines would find the damage. */
-TEST(only_the_lines_of_the_key_are_read)
+TEST(listing_versions_by_key_index_skips_a_damaged_record_of_another_key)
 {
 	struct ary_history_page page = {.before = UINT64_MAX, .limit = 100};
 	struct expected expected = {.key = "k1"};
@@ -498,7 +498,7 @@ static void leave_stale_key_index(void)
 	assert_non_null(sim_disk_find(&sim.disk, SIM_ARCHIVE "0.keys").bytes);
 }
 
-TEST(a_small_store_removes_the_key_indexes_that_a_stop_has_left)
+TEST(small_store_removes_leftover_key_indexes_after_a_restart)
 {
 	leave_stale_key_index();
 	open_store();

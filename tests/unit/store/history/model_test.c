@@ -347,7 +347,8 @@ static unsigned try_points(struct store_test *test, uint64_t history_ms)
 	return known;
 }
 
-TEST_WITH(undo_restores_every_state, store_test_setup, store_test_teardown)
+TEST_WITH(undo_to_random_points_restores_the_state_at_that_point, store_test_setup,
+	  store_test_teardown)
 {
 	assert_int_equal(try_points(*state, UINT64_C(1000000000000)), ROUNDS);
 }

@@ -58,7 +58,7 @@ TEST(sort_succeeds_when_allocation_fails)
 	ary_alloc_fail_at(0, 0);
 }
 
-TEST(a_small_memory_limit_sorts_in_parts)
+TEST(sort_under_a_small_memory_limit_succeeds_with_several_allocations)
 {
 	static const uint64_t masks[] = {UINT64_MAX, 0xffffff, 7};
 

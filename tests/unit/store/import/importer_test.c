@@ -145,7 +145,7 @@ TEST(failed_write_stops_the_import_and_names_its_line)
 	store_test_expect(test, "k", NULL);
 }
 
-TEST(mark_deletes_keys_not_written_since_the_reset)
+TEST(import_of_reset_then_mark_deletes_keys_of_the_prefix_not_set_between)
 {
 	struct store_test *test = *state;
 	char key[16];
@@ -173,7 +173,7 @@ TEST(mark_deletes_keys_not_written_since_the_reset)
 	store_test_expect(test, "new", "1");
 }
 
-TEST(consecutive_resets_combine_their_prefixes)
+TEST(import_of_consecutive_reset_lines_deletes_keys_under_each_prefix)
 {
 	struct store_test *test = *state;
 
@@ -205,7 +205,7 @@ static void add_resets(struct ary_buf *out, int count, int group)
 	assert_true(ary_buf_append(out, ary_bytes_of("{\"cmd\":\"Mark\"}\n")));
 }
 
-TEST(too_many_consecutive_resets_are_refused)
+TEST(import_of_too_many_consecutive_reset_lines_is_refused)
 {
 	enum { MANY = 20000, ROW_BYTES = 256 * 1024 };
 	const size_t each = sizeof(struct ary_prefix) + 2 * strlen("00001");
@@ -272,7 +272,7 @@ static bool allows_all(void *context, struct ary_bytes key)
 	return *is_allowed;
 }
 
-TEST(permission_is_checked_again_at_the_mark)
+TEST(permission_revoked_between_reset_and_mark_lines_denies_the_deletes)
 {
 	struct store_test *test = *state;
 	bool is_allowed = true;
@@ -301,7 +301,7 @@ TEST(permission_is_checked_again_at_the_mark)
 	store_test_expect(test, "a", "1");
 }
 
-TEST(concurrent_write_between_reset_and_mark_is_kept)
+TEST(import_keeps_a_key_written_concurrently_between_reset_and_mark_lines)
 {
 	struct store_test *test = *state;
 
@@ -324,7 +324,7 @@ TEST(concurrent_write_between_reset_and_mark_is_kept)
 	ary_importer_close(importer);
 }
 
-TEST(concurrent_write_between_two_resets_is_kept)
+TEST(import_keeps_a_key_written_concurrently_between_two_reset_lines)
 {
 	struct store_test *test = *state;
 
@@ -348,7 +348,7 @@ TEST(concurrent_write_between_two_resets_is_kept)
 	store_test_expect(test, "a2", "1");
 }
 
-TEST(a_reset_without_a_mark_removes_nothing)
+TEST(import_of_a_reset_line_without_a_closing_mark_fails_and_deletes_no_key)
 {
 	struct store_test *test = *state;
 
@@ -482,7 +482,7 @@ TEST(importing_a_log_reproduces_its_store)
 
 /* An importer that is closed early still completes the writes that it has begun, and frees all
  * memory. */
-TEST(writes_in_progress_outlive_the_importer)
+TEST(submitted_writes_still_commit_after_the_importer_is_closed)
 {
 	struct store_test *test = *state;
 	struct ary_budget budget;
@@ -560,7 +560,7 @@ TEST(abandoned_uploads_behind_a_slow_write_cause_backpressure)
 	ary_buf_release(&text);
 }
 
-TEST_WITH(lines_can_be_checked_without_a_store, NULL, NULL)
+TEST_WITH(dry_run_without_a_store_validates_lines_and_applies_none, NULL, NULL)
 {
 	struct store_test test = {.options = {.value_bytes_max = 2}};
 

@@ -14,7 +14,7 @@ EACH(store_test_setup, store_test_teardown);
 #define RESET(prefix) "{\"cmd\":\"Reset\",\"prefix\":\"" prefix "\"}\n"
 #define MARK "{\"cmd\":\"Mark\"}\n"
 
-TEST(mid_input_reset_deletes_only_imported_keys)
+TEST(reset_line_in_mid_input_deletes_imported_keys_but_fails_on_older_keys)
 {
 	static const char text[] = SET("k/1", "1") MARK RESET("k/") SET("k/2", "1") MARK;
 	struct store_test *test = *state;
@@ -36,7 +36,7 @@ TEST(mid_input_reset_deletes_only_imported_keys)
 	import_expect_refusal(test, MARK RESET(""), ARY_INVALID, 2, "keys");
 }
 
-TEST(change_between_two_resets_cancels_the_first)
+TEST(change_between_two_reset_lines_cancels_the_deletes_of_the_first)
 {
 	struct store_test *test = *state;
 

@@ -73,7 +73,7 @@ TEST(decreasing_seq_within_a_feed_is_refused)
 	ary_buf_release(&text);
 }
 
-TEST(seqs_may_restart_at_a_feed_boundary)
+TEST(import_accepts_a_lower_seq_after_a_blank_reset_mark_or_header_line)
 {
 	struct store_test *test = *state;
 	struct ary_buf text = {0};
@@ -94,7 +94,7 @@ TEST(seqs_may_restart_at_a_feed_boundary)
 	ary_buf_release(&text);
 }
 
-TEST(an_older_feed_of_the_same_store_is_refused)
+TEST(import_refuses_an_older_export_after_a_newer_one_of_the_same_store)
 {
 	struct store_test *test = *state;
 	struct ary_buf text = {0};
@@ -119,7 +119,7 @@ TEST(an_older_feed_of_the_same_store_is_refused)
 	ary_buf_release(&text);
 }
 
-TEST(seqs_of_different_stores_are_not_compared)
+TEST(import_accepts_lower_seqs_from_a_different_source_store)
 {
 	struct store_test *test = *state;
 	struct ary_buf text = {0};
@@ -177,7 +177,7 @@ TEST(long_feed_with_many_marks_and_blank_lines_is_accepted)
 }
 
 /* A value may have got another name, and the disk has no space for it there. */
-TEST(no_change_happens_after_one_that_failed)
+TEST(import_applies_no_line_after_a_failed_write)
 {
 	struct store_test *test = *state;
 

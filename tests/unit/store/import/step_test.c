@@ -26,7 +26,7 @@ static void count_wake(void *wakes)
 	++*(_Atomic size_t *)wakes;
 }
 
-TEST(importer_yields_each_step_and_blocks_only_on_a_full_window)
+TEST(importer_yields_between_batches_and_blocks_at_its_in_flight_limit)
 {
 	enum { STEPS = ARY_IMPORTER_WRITES_MAX / ARY_IMPORTER_STEP_WRITES };
 	static struct held held;

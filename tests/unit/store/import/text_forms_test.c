@@ -280,7 +280,7 @@ TEST(truncated_gzip_or_utf16_input_is_refused)
 }
 
 /* A few KiB that unpack to blank lines, and then to a line without an end. */
-TEST(gzip_bomb_hits_the_line_limit)
+TEST(gzip_bomb_is_refused_as_corrupt_or_too_large)
 {
 	struct store_test *test = *state;
 	struct ary_buf mib = {0};

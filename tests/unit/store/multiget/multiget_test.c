@@ -95,7 +95,7 @@ static bool count_in_order(void *context, struct ary_bytes key, struct ary_value
 }
 
 /* The gaps between the seqs are uneven, so that some collide in the set of the seen ones. */
-TEST(largest_request_is_deduplicated)
+TEST(request_with_the_maximum_key_count_returns_each_distinct_key_once)
 {
 	struct store_test *test = *state;
 	char names[DIFFERENT_KEYS][NAME_BYTES];
@@ -119,7 +119,7 @@ TEST(largest_request_is_deduplicated)
 	assert_int_equal(count, DIFFERENT_KEYS);
 }
 
-TEST(the_number_of_keys_is_limited)
+TEST(request_with_too_many_keys_is_refused_as_too_large)
 {
 	struct reading reading = begin(*state);
 	char letters[ARY_MULTIGET_KEYS_MAX + 2] = "";
@@ -152,7 +152,7 @@ TEST(results_are_isolated_from_concurrent_writes_and_compactions)
 	expect(&reading, "abcdL", "a=1 b=new d=new L=new ");
 }
 
-TEST(a_failure_leaves_nothing_pinned)
+TEST(failed_multiget_releases_its_values_so_full_compaction_succeeds)
 {
 	struct store_test *test = *state;
 	struct reading reading = begin(test);
@@ -205,7 +205,7 @@ static uint64_t read_clock(struct ary_env *env)
 	return now_ms;
 }
 
-TEST(values_that_expire_together_vanish_together)
+TEST(multiget_returns_all_or_none_of_the_keys_with_the_same_expiry)
 {
 	static struct ary_env_ops ops;
 	struct store_test *test = *state;

@@ -127,7 +127,7 @@ static uint64_t copy(uint64_t *copied_out)
 
 /* ---- A move ---- */
 
-TEST(prefix_has_one_owner_at_each_step_of_a_move)
+TEST(prefix_has_at_most_one_owner_at_each_step_of_a_move)
 {
 	uint64_t copied;
 
@@ -193,7 +193,7 @@ TEST(handover_of_an_incomplete_copy_is_refused_after_a_restart)
 	step(&a, ARY_PLACEMENT_AWAY, "p/", B, move, ary_visibility_seq(a.store));
 }
 
-TEST(prefix_can_be_taken_back_while_the_old_copy_is_there)
+TEST(source_can_roll_back_a_handover_while_it_still_has_the_keys)
 {
 	uint64_t copied;
 
@@ -225,7 +225,7 @@ TEST(steps_of_an_earlier_move_are_refused)
 	assert_int_equal(take(&b, &last).status, ARY_CONFLICT);
 }
 
-TEST(move_number_exceeds_the_number_from_the_target)
+TEST(new_move_gets_an_id_above_the_minimum_given_by_the_target)
 {
 	uint64_t move = step(&a, ARY_PLACEMENT_HERE, "p/", B, 1000000, 0);
 
@@ -253,7 +253,7 @@ TEST(nonempty_unsharded_store_refuses_to_be_a_move_target)
 	store_test_set(&b, ARY_PLACEMENT_KEY, "any value, as before");
 }
 
-TEST(first_placement_does_not_replace_a_value_of_a_client)
+TEST(first_move_is_refused_if_a_client_value_occupies_the_placement_key)
 {
 	store_test_set(&a, ARY_PLACEMENT_KEY, "mine");
 	refuse(&a, ARY_PLACEMENT_HERE, "p/", B, 0, 0);
@@ -279,7 +279,7 @@ TEST(cancelled_move_cannot_be_completed)
 	assert_int_equal(write_for(&b, "p/1", NULL, move), ARY_OK);
 }
 
-TEST(idle_local_placement_moves_with_its_enclosing_prefix)
+TEST(nested_local_prefix_moves_with_its_parent_unless_already_moving)
 {
 	uint64_t inner = step(&a, ARY_PLACEMENT_HERE, "p/x/", B, 0, 0);
 
@@ -295,7 +295,7 @@ TEST(idle_local_placement_moves_with_its_enclosing_prefix)
 	refuse(&a, ARY_PLACEMENT_COPYING, "p/x/", B, inner, 0);
 }
 
-TEST(nested_placement_is_refused_until_the_old_copy_is_removed)
+TEST(placement_inside_a_moved_prefix_is_refused_until_source_cleanup)
 {
 	uint64_t copied;
 	uint64_t move = copy(&copied);
@@ -308,7 +308,7 @@ TEST(nested_placement_is_refused_until_the_old_copy_is_removed)
 	step(&a, ARY_PLACEMENT_AWAY, "p/", B, move, 0);
 }
 
-TEST(prefix_with_another_placement_inside_does_not_move)
+TEST(move_of_a_prefix_that_overlaps_a_moved_prefix_is_refused)
 {
 	uint64_t copied;
 	uint64_t move = copy(&copied);
@@ -379,7 +379,7 @@ static void expect_range(const struct ary_placements *placements, const char *ke
 	assert_memory_equal(range.end.data, last, strlen(last));
 }
 
-TEST(longest_matching_prefix_wins)
+TEST(placement_lookup_picks_the_longest_matching_prefix)
 {
 	struct ary_placements *placements = make("{\"p/\":{\"state\":\"away\",\"at\":\"" B "\"},"
 						 "\"p/x/\":{\"state\":\"here\"},"
@@ -407,7 +407,7 @@ TEST(longest_matching_prefix_wins)
 	ary_placements_release(placements);
 }
 
-TEST(ranges_cover_all_keys_forwards_and_backwards)
+TEST(shard_range_lookup_covers_the_key_space_forwards_and_backwards)
 {
 	struct ary_placements *placements = make("{\"p/\":{\"state\":\"away\",\"at\":\"" B "\"},"
 						 "\"p/x/\":{\"state\":\"here\"},"
@@ -429,7 +429,7 @@ TEST(ranges_cover_all_keys_forwards_and_backwards)
 #define ROUTE(also) "{\"p\":{\"state\":\"away\",\"at\":\"" B "\",\"also\":" also "}}"
 #define FOUR "\"" C "\",\"" C "\",\"" C "\",\"" A "\""
 
-TEST(route_has_up_to_nine_addresses)
+TEST(placement_with_nine_addresses_round_trips_through_json)
 {
 	struct ary_bytes text = ary_bytes_of(ROUTE("[" FOUR "," FOUR "]"));
 	struct ary_placement_map map;
@@ -445,7 +445,7 @@ TEST(route_has_up_to_nine_addresses)
 	ary_placement_map_free(&map);
 }
 
-TEST(bad_placements_are_refused)
+TEST(parsing_a_malformed_placement_map_reports_corrupt)
 {
 	static const char *const bad[] = {
 		"",

@@ -101,7 +101,7 @@ TEST(follower_applies_a_placement_only_after_commit)
 	expect_away(&other.test);
 }
 
-TEST(placement_key_is_an_ordinary_one_in_a_cluster_without_placements)
+TEST(writing_the_placement_key_does_not_shard_an_unsharded_cluster)
 {
 	found();
 	store_test_set(&one.test, ARY_PLACEMENT_KEY,
@@ -125,7 +125,7 @@ TEST(new_leader_refuses_the_handover_of_an_outdated_copy)
 	assert_int_equal(take(&other.test, ARY_PLACEMENT_AWAY, move, copied).status, ARY_OK);
 }
 
-TEST(truncated_first_move_step_leaves_no_placement)
+TEST(uncommitted_move_start_truncated_from_the_raft_log_leaves_no_placement)
 {
 	found();
 	uint64_t seq = ary_visibility_seq(one.test.store);
@@ -140,7 +140,7 @@ TEST(truncated_first_move_step_leaves_no_placement)
 	expect_away(&one.test);
 }
 
-TEST(sharded_log_always_has_a_marker_that_older_releases_refuse)
+TEST(sharded_log_has_a_marker_record_or_after_compaction_version_4)
 {
 	found();
 	give_away(&one.test);

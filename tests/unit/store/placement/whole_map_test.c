@@ -129,7 +129,7 @@ static bool map_has(struct store_test *test, const char *text)
 
 /* ---- Repairs ---- */
 
-TEST(repair_changes_routes_and_keeps_move_numbers_and_shard_id)
+TEST(map_repair_updates_addresses_but_keeps_move_numbers_and_shard_id)
 {
 	uint64_t move = give("p/");
 	uint64_t id = ary_placements_shard_id(a.store);
@@ -145,7 +145,7 @@ TEST(repair_changes_routes_and_keeps_move_numbers_and_shard_id)
 	assert_false(map_has(&a, "\"here\""));
 }
 
-TEST(repair_of_a_map_that_has_changed_is_refused_with_its_revision)
+TEST(map_repair_with_a_stale_revision_conflicts_and_returns_the_current_one)
 {
 	(void)give("p/");
 	uint64_t read = map_seq(&a);
@@ -155,7 +155,7 @@ TEST(repair_of_a_map_that_has_changed_is_refused_with_its_revision)
 	assert_int_equal(write.seq, map_seq(&a));
 }
 
-TEST(repair_changes_no_owner)
+TEST(map_repair_that_changes_which_keys_the_shard_owns_is_refused)
 {
 	static const char *const bad[] = {
 		"{'':" HERE "}",
@@ -183,7 +183,7 @@ TEST(repair_changes_no_owner)
 	assert_true(placement_of(&a, "p/1").move > 0);
 }
 
-TEST(repair_does_not_disturb_a_running_move)
+TEST(map_repair_during_a_move_is_accepted_only_if_it_keeps_the_move)
 {
 	char text[300];
 
@@ -281,7 +281,7 @@ TEST(beyond_100_moves_the_oldest_history_horizons_apply_to_all_keys)
 	}
 }
 
-TEST(late_claim_is_refused_after_its_placement_was_dropped)
+TEST(stale_incoming_move_is_refused_after_a_map_repair_drops_its_prefix)
 {
 	(void)receive("o/", 100);
 	assert_int_equal(step("p/", FROM_B, 500, 0).status, ARY_OK);
@@ -359,7 +359,7 @@ TEST(restored_shard_remembers_the_last_map_of_its_backup)
 	assert_int_equal(ary_placements_shard_id(b.store), ary_placements_shard_id(a.store));
 }
 
-TEST(imported_map_never_expires)
+TEST(import_strips_the_expiry_from_a_placement_map)
 {
 	static const char *const ends[] = {"\"expires\":1000000000000", "\"expires\":4000000000000",
 					   "\"ttl\":1"};
@@ -382,7 +382,7 @@ TEST(imported_map_never_expires)
 	}
 }
 
-TEST(imported_map_does_not_replace_a_restore_marker)
+TEST(import_keeps_the_backup_map_already_set_on_an_unplaced_shard)
 {
 	char text[100];
 
@@ -395,7 +395,7 @@ TEST(imported_map_does_not_replace_a_restore_marker)
 	assert_true(map_has(&b, "\"backup\":\"{}\""));
 }
 
-TEST(manual_map_must_explicitly_route_away_existing_keys)
+TEST(setting_a_map_that_implicitly_routes_away_stored_keys_is_refused)
 {
 	store_test_set(&a, "m/1", "1");
 	store_test_set(&a, "z", "2");

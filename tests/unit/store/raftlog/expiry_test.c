@@ -90,7 +90,7 @@ TEST(values_expire_without_a_leader_and_stay_expired)
 	store_test_expect(&follower.test, "short", NULL);
 }
 
-TEST(backup_has_no_expired_value)
+TEST(full_feed_from_a_follower_omits_expired_values)
 {
 	uint64_t seq = store_test_seq(&follower.test, "short");
 
@@ -107,7 +107,7 @@ TEST(follower_ignores_its_wall_clock_once_the_leader_sent_the_time)
 	assert_int_equal(store_test_count(&follower.test, 10), 2);
 }
 
-TEST(restart_revives_no_value)
+TEST(expired_value_stays_expired_after_a_follower_restart_and_clock_rewind)
 {
 	restart_at(start_ms + 2 * HOUR_MS);
 	expect_only_long();
@@ -117,7 +117,7 @@ TEST(restart_revives_no_value)
 	store_test_expect(&follower.test, "long", NULL);
 }
 
-TEST(wrong_clock_at_a_restart_expires_nothing_for_good)
+TEST(keys_hidden_by_a_fast_clock_at_restart_return_with_the_leader_time)
 {
 	restart_at(start_ms + 5 * HOUR_MS);
 	assert_int_equal(store_test_count(&follower.test, 10), 0);

@@ -128,7 +128,7 @@ TEST(restart_hides_uncommitted_entries)
 	store_test_expect(&other.test, "b", "3");
 }
 
-TEST(leader_cannot_truncate_a_committed_entry)
+TEST(truncating_a_committed_entry_fails_and_makes_the_follower_read_only)
 {
 	found();
 	uint64_t seq = store_test_set(&leader.test, "a", "1");
@@ -281,7 +281,7 @@ TEST(new_term_aborts_open_uploads)
 	store_test_expect(&leader.test, "large", NULL);
 }
 
-TEST(a_second_set_for_the_same_parts_is_refused)
+TEST(follower_fails_to_apply_a_second_set_record_for_the_same_upload)
 {
 	struct ary_buf line = {0};
 
@@ -390,7 +390,7 @@ TEST(uncommitted_large_value_survives_step_down_and_compaction)
 	ary_value_release(&value);
 }
 
-TEST(bootstrap_node_may_compact_before_its_election)
+TEST(node_compacted_before_its_first_election_restarts_and_accepts_writes)
 {
 	store_test_open(&leader.test);
 	store_test_fill(&leader.test, 10);
@@ -461,7 +461,7 @@ static uint64_t lose_lead_in_jump(void)
 	return leader.sent_last;
 }
 
-TEST(the_next_leader_may_commit_a_jump_without_its_write)
+TEST(restore_retried_on_a_new_leader_reuses_the_replicated_seq_jump)
 {
 	uint64_t jump = lose_lead_in_jump();
 
@@ -474,7 +474,7 @@ TEST(the_next_leader_may_commit_a_jump_without_its_write)
 	expect_same();
 }
 
-TEST(truncating_a_jump_makes_its_seqs_available_again)
+TEST(truncating_an_uncommitted_seq_jump_resumes_from_the_earlier_seq)
 {
 	struct ary_replicated_log log;
 
@@ -565,7 +565,7 @@ TEST(cluster_directory_opens_only_for_reading_without_raft)
 }
 
 /* A node would retry NO_MEMORY for ever. */
-TEST(out_of_range_term_is_corruption_and_not_out_of_memory)
+TEST(becoming_leader_with_an_out_of_range_term_reports_corrupt)
 {
 	found();
 	assert_int_equal(node_try_become_leader(&other, ARY_SEQ_MAX + 1), ARY_CORRUPT);

@@ -31,7 +31,7 @@ static const char *offset_text(uint64_t offset)
 }
 
 /* Every line but the last group of the log is confirmed by a later one. */
-TEST(damage_before_a_watermark_is_refused)
+TEST(bit_flip_in_a_record_known_to_be_synced_fails_the_open)
 {
 	struct store_test *test = *state;
 
@@ -71,7 +71,7 @@ TEST(damage_error_names_the_surrounding_seqs)
 	ary_buf_release(&whole);
 }
 
-TEST(damage_in_a_closed_store_is_refused)
+TEST(bit_flip_in_the_last_write_before_a_clean_close_fails_the_open)
 {
 	struct store_test *test = *state;
 
@@ -86,7 +86,7 @@ TEST(damage_in_a_closed_store_is_refused)
 	ary_buf_release(&whole);
 }
 
-TEST(bit_flip_in_a_sealed_segment_is_refused)
+TEST(bit_flip_in_a_sealed_segment_fails_the_open)
 {
 	struct store_test *test = *state;
 
@@ -104,7 +104,7 @@ TEST(bit_flip_in_a_sealed_segment_is_refused)
 	ary_buf_release(&whole);
 }
 
-TEST(sealed_segment_truncated_at_a_line_boundary_is_refused)
+TEST(sealed_segment_truncated_at_a_line_boundary_fails_the_open)
 {
 	struct store_test *test = *state;
 
@@ -119,7 +119,7 @@ TEST(sealed_segment_truncated_at_a_line_boundary_is_refused)
 	ary_buf_release(&whole);
 }
 
-TEST(line_missing_before_a_seal_is_refused)
+TEST(line_missing_from_a_sealed_segment_fails_the_open)
 {
 	struct store_test *test = *state;
 	struct ary_buf less = {0};
@@ -136,7 +136,7 @@ TEST(line_missing_before_a_seal_is_refused)
 	ary_buf_release(&whole);
 }
 
-TEST(bytes_after_a_seal_are_refused)
+TEST(bytes_appended_to_a_sealed_segment_fail_the_open)
 {
 	struct store_test *test = *state;
 
@@ -146,7 +146,7 @@ TEST(bytes_after_a_seal_are_refused)
 	expect_corrupt(test, "1.log", offset_text(end));
 }
 
-TEST(missing_segment_is_refused)
+TEST(missing_middle_segment_fails_the_open)
 {
 	struct store_test *test = *state;
 
@@ -155,7 +155,7 @@ TEST(missing_segment_is_refused)
 	expect_corrupt(test, "1.log", "missing");
 }
 
-TEST(missing_first_segment_is_refused)
+TEST(missing_first_segment_fails_the_open)
 {
 	struct store_test *test = *state;
 
@@ -164,7 +164,7 @@ TEST(missing_first_segment_is_refused)
 	expect_corrupt(test, "0.log", "missing");
 }
 
-TEST(segment_under_the_wrong_file_name_is_refused)
+TEST(segment_under_the_wrong_file_name_fails_the_open)
 {
 	struct store_test *test = *state;
 
@@ -175,7 +175,7 @@ TEST(segment_under_the_wrong_file_name_is_refused)
 	ary_buf_release(&other);
 }
 
-TEST(duplicated_segment_is_refused)
+TEST(duplicated_segment_fails_the_open)
 {
 	struct store_test *test = *state;
 
@@ -199,7 +199,7 @@ static void expect_unsupported(struct store_test *test, struct ary_buf *contents
 	contents->size = 0;
 }
 
-TEST(data_from_a_newer_release_is_refused)
+TEST(newer_format_version_or_unknown_command_fails_the_open_as_unsupported)
 {
 	static const char *log = "{\"seq\":1,\"time\":1,\"cmd\":\"Log\",\"version\":%d,\"log\":0,"
 				 "\"durability\":\"always\"";
@@ -228,7 +228,7 @@ static void make_base(struct store_test *test)
 	assert_int_equal(file_bytes(test->path, "1.log"), 0);
 }
 
-TEST(damaged_merge_before_an_empty_segment_is_refused)
+TEST(damaged_compacted_segment_before_an_empty_one_fails_the_open)
 {
 	struct store_test *test = *state;
 
@@ -247,7 +247,7 @@ TEST(damaged_merge_before_an_empty_segment_is_refused)
 	ary_buf_release(&whole);
 }
 
-TEST(truncated_merge_before_an_empty_segment_is_refused)
+TEST(truncated_compacted_segment_before_an_empty_one_fails_the_open)
 {
 	struct store_test *test = *state;
 

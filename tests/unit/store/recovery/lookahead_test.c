@@ -186,7 +186,7 @@ static void tear_batch(void *context, uint64_t done_bytes, uint64_t total_bytes)
 	ary_buf_release(&log);
 }
 
-TEST(torn_batch_removes_no_key)
+TEST(low_memory_replay_keeps_the_old_value_of_a_key_in_a_torn_batch)
 {
 	write_batch_last();
 	tear_batch(NULL, 0, 0);
@@ -194,7 +194,7 @@ TEST(torn_batch_removes_no_key)
 	store_test_expect(test, "first", "old");
 }
 
-TEST(start_fails_if_a_record_seen_by_the_lookahead_vanishes)
+TEST(open_fails_if_the_log_is_truncated_between_lookahead_and_replay)
 {
 	struct ary_error err;
 
@@ -207,7 +207,7 @@ TEST(start_fails_if_a_record_seen_by_the_lookahead_vanishes)
 	store_test_expect(test, "first", "old");
 }
 
-TEST(uncommitted_record_removes_no_key)
+TEST(low_memory_replay_keeps_a_key_whose_delete_is_uncommitted)
 {
 	node_open(&node);
 	node_become_leader(&node, 2);

@@ -41,7 +41,7 @@ static void fill_first_log(struct store_test *test)
 	store_test_write_until(test, "1.log", "a", "1");
 }
 
-TEST(torn_tail_is_cut_at_every_length)
+TEST(open_truncates_a_torn_last_record_of_any_length)
 {
 	struct store_test *test = *state;
 
@@ -71,7 +71,7 @@ TEST(torn_tail_is_cut_at_every_length)
 	ary_buf_release(&whole);
 }
 
-TEST(garbage_after_the_end_is_cut)
+TEST(open_truncates_garbage_after_the_last_record)
 {
 	struct store_test *test = *state;
 	static const uint8_t zeros[70000];
@@ -122,7 +122,7 @@ TEST(intact_lines_after_a_hole_in_the_tail_are_truncated)
 	ary_buf_release(&tail);
 }
 
-TEST(line_whose_seq_does_not_rise_is_cut)
+TEST(open_truncates_a_last_record_with_a_repeated_seq)
 {
 	struct store_test *test = *state;
 	struct ary_buf tail = {0};
@@ -157,7 +157,7 @@ TEST(empty_segment_of_an_interrupted_rotation_is_removed)
 }
 
 /* The predecessor's group with its Seal line never was confirmed. */
-TEST(torn_seal_before_an_empty_segment_is_cut)
+TEST(open_truncates_a_torn_seal_and_removes_the_empty_next_segment)
 {
 	struct store_test *test = *state;
 
@@ -175,7 +175,7 @@ TEST(torn_seal_before_an_empty_segment_is_cut)
 	store_test_expect(test, "b", "2");
 }
 
-TEST(empty_last_segment_after_a_sealed_one_is_used)
+TEST(writes_after_recovery_go_to_an_existing_empty_last_segment)
 {
 	struct store_test *test = *state;
 
@@ -192,7 +192,7 @@ TEST(empty_last_segment_after_a_sealed_one_is_used)
 	store_test_expect(test, "b", "2");
 }
 
-TEST(sealed_last_segment_gets_a_successor)
+TEST(store_whose_last_segment_is_sealed_opens_and_accepts_writes)
 {
 	struct store_test *test = *state;
 
@@ -206,7 +206,7 @@ TEST(sealed_last_segment_gets_a_successor)
 	store_test_expect(test, "b", "2");
 }
 
-TEST(torn_first_line_of_the_last_segment_is_cut)
+TEST(open_discards_a_torn_header_of_the_last_segment)
 {
 	struct store_test *test = *state;
 
@@ -243,7 +243,7 @@ TEST(torn_first_line_of_the_first_segment_gives_an_empty_store)
 	assert_int_equal(store_count(test->path), 1);
 }
 
-TEST(temporary_files_are_removed)
+TEST(open_removes_leftover_temporary_files)
 {
 	struct store_test *test = *state;
 
@@ -257,7 +257,7 @@ TEST(temporary_files_are_removed)
 	store_test_expect_filled(test, 3);
 }
 
-TEST(foreign_files_are_left_alone)
+TEST(open_and_compaction_leave_unrelated_files_in_the_log_directory)
 {
 	static const char *const names[] = {"7",       "07.log",    "3.log.log",
 					    "1.log~",  "notes.txt", "-1.log",
@@ -280,7 +280,7 @@ TEST(foreign_files_are_left_alone)
 		assert_int_equal(file_bytes(test->path, names[i]), 5);
 }
 
-TEST(segments_below_a_base_segment_are_removed)
+TEST(open_removes_a_leftover_segment_that_compaction_had_replaced)
 {
 	struct store_test *test = *state;
 
@@ -299,7 +299,7 @@ TEST(segments_below_a_base_segment_are_removed)
 	ary_buf_release(&old);
 }
 
-TEST(unknown_fields_and_another_order_are_read)
+TEST(record_with_unknown_and_reordered_fields_survives_replay_and_compaction)
 {
 	struct store_test *test = *state;
 	struct ary_buf tail = {0};
@@ -343,7 +343,7 @@ TEST(directory_is_locked_while_open)
 	store_test_expect(test, "a", "1");
 }
 
-TEST(missing_directory_is_not_found)
+TEST(open_without_create_of_a_missing_directory_returns_not_found)
 {
 	struct store_test *test = *state;
 	struct ary_error err;
@@ -353,7 +353,7 @@ TEST(missing_directory_is_not_found)
 	assert_int_equal(access(test->path, F_OK), -1);
 }
 
-TEST(non_store_directory_is_left_alone)
+TEST(open_without_create_of_an_empty_directory_fails_and_writes_nothing)
 {
 	struct store_test *test = *state;
 	struct ary_error err;
@@ -439,7 +439,7 @@ TEST(closed_store_ends_with_a_clean_mark)
 }
 
 /* A write may have been undone after the Mark, and the cut not be on disk. */
-TEST(cleanly_closed_store_is_synced_before_serving)
+TEST(failed_log_fsync_fails_the_open_even_after_a_clean_close)
 {
 	struct store_test *test = *state;
 	struct ary_error err;

@@ -351,7 +351,7 @@ TEST(copy_mixing_an_old_segment_with_newer_merges_is_refused)
 	assert_true(salvage_finds_mixture());
 }
 
-TEST(missing_segment_is_not_reported_as_a_mixed_copy)
+TEST(salvage_does_not_mistake_a_missing_segment_for_an_inconsistent_copy)
 {
 	char after[TMPDIR_PATH_BYTES];
 

@@ -81,7 +81,7 @@ static void hold_other_threads(void *context, enum fault_kind kind, const char *
 }
 
 /* The removal syncs the directory, which can take long on a busy or failing disk. */
-TEST(writes_are_refused_while_the_scrub_removes_the_snapshot)
+TEST(writes_are_refused_as_soon_as_the_scrub_finds_damage)
 {
 	struct store_test *test = *state;
 	struct hold hold;

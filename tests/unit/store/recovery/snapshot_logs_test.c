@@ -27,7 +27,7 @@ static struct ary_buf write_snapshot(struct store_test *test)
 
 /* An older copy replaces the segments. It grows, and is compacted, until each segment that SNAPSHOT
  * names is as it was, or in a merge that is new enough. */
-TEST(hint_file_is_not_applied_to_restored_segments_that_grew_again)
+TEST(stale_hint_file_loses_no_key_of_segments_restored_from_an_older_copy)
 {
 	struct store_test *test = *state;
 	char older[TMPDIR_PATH_BYTES];

@@ -78,7 +78,7 @@ static void overwrite_during_merge(void *context, enum fault_kind kind, const ch
 	store_test_fill(test, KEYS / 2);
 }
 
-TEST(a_key_that_a_merge_has_missed_can_be_overwritten)
+TEST(key_can_be_overwritten_after_compaction_fails_on_a_hint_file_mismatch)
 {
 	struct store_test *test = *state;
 
@@ -109,7 +109,7 @@ TEST(reading_a_part_unknown_to_the_hint_file_reports_damage)
 	ary_value_release(&value);
 }
 
-TEST(an_impossible_part_number_in_snapshot_is_damage)
+TEST(hint_file_with_an_out_of_range_part_number_fails_the_open)
 {
 	struct store_test *test = *state;
 	const struct ary_snapshot_part part = {.number = UINT64_MAX, .size = 1};

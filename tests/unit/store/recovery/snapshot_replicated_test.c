@@ -90,7 +90,7 @@ static void merge_stale(void)
 	assert_true(store_test_stats(&node.test).log_bytes < bytes);
 }
 
-TEST(replaying_an_older_term_keeps_a_later_large_value)
+TEST(large_value_survives_a_cluster_restart_from_a_hint_file_older_than_a_merge)
 {
 	node_open(&node);
 	node_become_leader(&node, 2);

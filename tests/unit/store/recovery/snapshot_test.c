@@ -325,7 +325,7 @@ TEST(active_segment_is_synced_before_the_hint_file_is_published)
 }
 
 /* The name of a new segment may be the one that is not on disk. */
-TEST(failed_directory_sync_makes_the_store_read_only)
+TEST(failed_directory_sync_of_the_hint_file_makes_the_store_read_only)
 {
 	struct store_test *test = *state;
 	struct ary_buf expected = make(test);
@@ -560,7 +560,7 @@ TEST(unreadable_hint_file_is_ignored)
 }
 
 /* If memory runs out, the store opens as it was, or says so. */
-TEST(lack_of_memory_is_reported)
+TEST(open_from_the_hint_file_reports_out_of_memory_or_loads_everything)
 {
 	struct store_test *test = *state;
 	struct ary_buf expected = make(test);

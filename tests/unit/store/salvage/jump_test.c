@@ -130,7 +130,7 @@ static void expect_gap(const char *lost, uint64_t low, uint64_t high)
 	assert_int_equal(loss.seq_before, high);
 }
 
-TEST(seq_gap_of_a_jump_is_not_reported_as_a_loss)
+TEST(salvage_reports_no_loss_for_a_deliberate_seq_jump)
 {
 	node_open(&node);
 	store_test_close(&node.test);
@@ -138,26 +138,26 @@ TEST(seq_gap_of_a_jump_is_not_reported_as_a_loss)
 	assert_int_equal(loss_count, 0);
 }
 
-TEST(a_lost_line_before_a_jump_is_noticed)
+TEST(salvage_reports_a_lost_record_just_before_a_seq_jump)
 {
 	lose_line("\"key\":\"before\"");
 	expect_gap("before", before - 1, before + 1);
 }
 
-TEST(a_lost_jump_is_noticed)
+TEST(salvage_reports_a_lost_seq_jump_record_as_a_gap)
 {
 	lose_line("\"Jump\"");
 	expect_gap("", before, after);
 }
 
-TEST(a_lost_line_after_a_jump_is_noticed)
+TEST(salvage_reports_a_lost_record_just_after_a_seq_jump)
 {
 	lose_line("\"key\":\"after\"");
 	expect_gap("after", after - 1, after + 1);
 }
 
 /* The damaged bytes had no record: the Jump says which record it follows. */
-TEST(damaged_mark_before_a_jump_is_not_reported_as_a_loss)
+TEST(salvage_reports_no_loss_for_a_damaged_mark_record_before_a_seq_jump)
 {
 	struct ary_buf log = file_read(node.test.path, "0.log");
 	const struct ary_bytes jump = find_line(&log, "\"Jump\"");

@@ -94,7 +94,7 @@ static void write_triple(struct store_test *test)
 	assert_int_equal(ary_store_write(test->store, writes), ARY_OK);
 }
 
-TEST(an_incomplete_batch_is_listed)
+TEST(salvage_keeps_intact_writes_of_a_damaged_batch_and_reports_the_batch)
 {
 	static const char *const lines[] = {
 		"\"key\":\"a\",\"batch\"",
@@ -150,7 +150,7 @@ TEST(loss_report_notes_a_later_write_or_delete_of_the_key)
 }
 
 /* A time that only a Mark states is not the time of the new store. */
-TEST(future_time_in_a_mark_expires_no_value)
+TEST(salvage_keeps_a_ttl_key_despite_a_record_dated_after_its_expiry)
 {
 	struct store_test *test = *state;
 	uint64_t now_ms = ary_wall_ms(test->options.env);
@@ -202,7 +202,7 @@ TEST(damaged_control_records_are_not_reported_as_losses)
 	store_test_expect_filled(test, 60);
 }
 
-TEST(segments_missing_below_a_damaged_merge_are_a_possible_loss)
+TEST(salvage_reports_possibly_lost_segments_if_a_merge_header_is_damaged)
 {
 	struct store_test *test = *state;
 

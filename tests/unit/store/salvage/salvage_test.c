@@ -464,12 +464,12 @@ static void try_stores(uint64_t stores, void (*do_damage)(struct sim_disk *, str
 	assert_true(stores < 50 || (lossy > stores / 2 && c.logs_max > 1));
 }
 
-TEST(salvage_finds_every_intact_line)
+TEST(salvage_of_randomly_damaged_stores_recovers_every_intact_record)
 {
 	try_stores(number_from("ARYAVARTH_SALVAGES", SALVAGES / one_in()), damage_some);
 }
 
-TEST(a_sector_at_a_wrong_offset_hides_no_line)
+TEST(salvage_recovers_intact_records_despite_a_misplaced_disk_sector)
 {
 	try_stores(number_from("ARYAVARTH_SALVAGES", SALVAGES / one_in()) / 4, misplace);
 }

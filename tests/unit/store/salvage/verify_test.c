@@ -170,7 +170,7 @@ TEST(verifying_writes_nothing)
 		assert_int_equal(fault_env_calls(test->faults, kinds[i]), 0);
 }
 
-TEST(open_store_is_refused)
+TEST(verify_of_an_open_store_fails_as_locked)
 {
 	struct store_test *test = *state;
 	struct ary_verify_report report;

@@ -82,7 +82,7 @@ static void expect_whole_history(uint64_t seq)
 	assert_true(volume_remembers(&volume, &notes[0], seq));
 }
 
-TEST(deletes_on_a_nearly_full_volume_can_be_undone)
+TEST(deletes_on_a_nearly_full_volume_keep_their_history)
 {
 	begin(VOLUME_BYTES);
 	uint64_t before = fill(88);
@@ -119,7 +119,7 @@ TEST(old_history_is_dropped_to_keep_a_tenth_of_the_volume_free)
 	expect_headroom_and_newest_history();
 }
 
-TEST(volume_that_others_have_filled_keeps_a_tenth_of_the_capacity_free)
+TEST(history_on_a_shared_volume_leaves_a_tenth_of_the_usable_space_free)
 {
 	begin(VOLUME_BYTES);
 	close_store();
@@ -190,7 +190,7 @@ static enum sim_verdict enforce_quota(void *context, struct sim_call *call)
 		       : SIM_DO;
 }
 
-TEST(history_is_dropped_under_a_disk_quota_only_while_that_helps)
+TEST(history_is_dropped_under_a_disk_quota_only_if_the_write_then_fits)
 {
 	begin(VOLUME_BYTES);
 	(void)fill(2);
@@ -215,7 +215,7 @@ TEST(history_is_dropped_under_a_disk_quota_only_while_that_helps)
 	}
 }
 
-TEST(announced_upload_that_cannot_fit_changes_nothing)
+TEST(upload_whose_declared_size_cannot_fit_is_refused_and_drops_no_history)
 {
 	struct volume_change film = {.key = "film", .size = VOLUME_BYTES, .is_announced = true};
 
@@ -232,7 +232,7 @@ TEST(announced_upload_that_cannot_fit_changes_nothing)
 	assert_int_equal(volume_write(&volume, &film), ARY_OK);
 }
 
-TEST(reader_of_the_segments_postpones_merges_and_costs_no_history)
+TEST(open_history_reader_on_a_tight_disk_defers_compaction_and_keeps_history)
 {
 	struct ary_history *reader;
 
@@ -248,7 +248,7 @@ TEST(reader_of_the_segments_postpones_merges_and_costs_no_history)
 	set_notes(2, VALUE_BYTES);
 }
 
-TEST(write_on_a_full_disk_waits_for_a_merge_below_the_stale_threshold)
+TEST(writes_on_a_full_disk_succeed_after_a_few_deletes)
 {
 	begin(VOLUME_BYTES);
 	(void)fill(100);
@@ -257,7 +257,7 @@ TEST(write_on_a_full_disk_waits_for_a_merge_below_the_stale_threshold)
 }
 
 /* Compaction starts only when the busy key has filled the volume. */
-TEST(excepted_writes_that_outrun_compaction_drop_no_history)
+TEST(heavy_writes_to_an_unarchived_prefix_drop_no_history_of_other_keys)
 {
 	begin(VOLUME_BYTES);
 	volume.options.history_except = "busy";
@@ -273,7 +273,7 @@ TEST(excepted_writes_that_outrun_compaction_drop_no_history)
 	expect_whole_history(before);
 }
 
-TEST(tombstones_of_excepted_keys_are_dropped_before_history)
+TEST(many_deletes_under_an_unarchived_prefix_drop_no_history_of_other_keys)
 {
 	char key[256];
 
@@ -290,7 +290,7 @@ TEST(tombstones_of_excepted_keys_are_dropped_before_history)
 	expect_whole_history(before);
 }
 
-TEST(reader_postpones_no_merge_that_frees_space)
+TEST(compaction_reclaims_unarchived_values_despite_an_open_history_reader)
 {
 	struct ary_history *reader;
 
@@ -307,7 +307,7 @@ TEST(reader_postpones_no_merge_that_frees_space)
 }
 
 /* The volume was larger when the segment was written. */
-TEST(error_for_an_oversized_segment_names_the_bytes_to_free)
+TEST(compaction_without_disk_space_reports_how_many_bytes_to_free)
 {
 	begin(UINT64_C(400) * VOLUME_BYTES);
 	(void)fill(1);

@@ -43,7 +43,7 @@ TEST(new_revision_gets_a_new_timeline_despite_full_disk_and_crash)
 	assert_int_not_equal(ary_timeline_of(test->store, seq), first);
 }
 
-TEST(close_saves_the_timelines_after_a_full_disk_at_start)
+TEST(revision_keeps_its_timeline_id_after_a_start_on_a_full_disk_and_a_close)
 {
 	struct store_test *test = *state;
 	uint64_t seq;

@@ -98,7 +98,7 @@ static void expect_result(const struct ary_write *write, const char *text, bool 
 	assert_int_equal(write->update->is_last, is_last);
 }
 
-TEST(counters_are_signed_64_bit_decimals)
+TEST(counter_parser_accepts_only_signed_64_bit_decimals)
 {
 	static const struct {
 		const char *text;
@@ -131,7 +131,7 @@ TEST(counters_are_signed_64_bit_decimals)
 		assert_false(ary_update_parse_counter(ary_bytes_of(bad[i]), &number));
 }
 
-TEST(waiting_updates_share_one_set_and_a_refusal_affects_no_other)
+TEST(queued_updates_of_a_key_become_one_write_and_fail_independently)
 {
 	(void)add_increment("n");
 	struct ary_write *second = add_increment("n");
@@ -208,7 +208,7 @@ static void race(struct ary_write *write, const char *key, const char *value)
 		ary_thread_sleep(1);
 }
 
-TEST(update_or_refusal_is_retried_after_a_conflicting_write)
+TEST(increment_is_retried_on_the_new_value_after_a_racing_write)
 {
 	struct ary_write *write = add_increment("n");
 
@@ -265,7 +265,7 @@ TEST(unknown_outcome_applies_to_all_combined_updates_without_retry)
 	store_test_expect(&store, "n", "2");
 }
 
-TEST(a_full_disk_or_a_failed_read_changes_nothing)
+TEST(increment_fails_and_keeps_the_value_on_a_full_disk_or_read_error)
 {
 	store_test_reopen(&store);
 	assert_int_equal(run(add_increment("n")), ARY_OK);

@@ -148,7 +148,7 @@ TEST(hung_rotation_refuses_queued_writes_until_the_disk_recovers)
 	hang_and_recover(FAULT_FILE_CREATE);
 }
 
-TEST(hung_cache_refuses_writes_waiting_for_admission)
+TEST(hung_fsync_in_cache_mode_refuses_waiting_writes_until_the_disk_recovers)
 {
 	test.options.cache_bytes = 64 << 20;
 	test.options.queue_bytes_max = 1;
