@@ -274,14 +274,34 @@ TEST(full_disk_refuses_writes_until_there_is_space)
 }
 
 /* The cut itself must be durable before "not stored" is answered. */
+static _Atomic uint64_t bytes_at_sync;
+
+static void note_size_at_sync(void *context, enum fault_kind kind, const char *name)
+{
+	if (kind == FAULT_FILE_SYNC && strcmp(name, "0.log") == 0)
+		bytes_at_sync = file_bytes(store.path, name);
+	recorder_hook(context, kind, name);
+}
+
 TEST(refused_write_is_truncated_durably_before_the_reply)
 {
 	store_test_open(&store);
 	store_test_set(&store, "k", "old");
-	unsigned long syncs = fault_env_calls(store.faults, FAULT_FILE_SYNC);
-	fail_calls(FAULT_FILE_WRITE, ENOSPC, false);
-	assert_int_equal(store_test_write(&store, "k", "new"), ARY_NO_SPACE);
-	assert_true(fault_env_calls(store.faults, FAULT_FILE_SYNC) > syncs);
+	uint64_t bytes = file_bytes(store.path, "0.log");
+	recorder_forget(&recorder);
+	fault_env_set_hook(store.faults, note_size_at_sync, &recorder);
+	fault_env_fail(store.faults, (struct fault){.kind = FAULT_FILE_WRITE,
+						    .name = "0.log",
+						    .nth = 1,
+						    .os_errno = ENOSPC,
+						    .short_bytes = 10});
+	const struct ary_write *write = write_batch_add(batch, "k", "new");
+	write_batch_submit(batch, store.store, 0);
+	write_batch_wait(batch);
+	assert_int_equal(write->status, ARY_NO_SPACE);
+	/* Write, sync, reply. The partial record was gone when the sync began. */
+	assert_string_equal(recorder.events, "wsd");
+	assert_int_equal(bytes_at_sync, bytes);
 }
 
 static void fail_to_cut(enum fault_kind kind)

@@ -125,8 +125,10 @@ TEST(repeated_compactions_seal_only_one_segment_while_a_member_lags)
 	open_leader();
 	uint64_t seq = overwrite(3);
 	replicate(seq - 1);
+	uint64_t segments = store_test_stats(&node.test).logs;
 	for (int i = 0; i < 3; i++) {
 		compact();
+		assert_int_equal(store_test_stats(&node.test).logs, segments + 1);
 		overwrite(3);
 	}
 	replicate(node.sent_last - 1);

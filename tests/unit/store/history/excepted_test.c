@@ -181,7 +181,18 @@ TEST_WITH(large_value_read_during_compaction_stays_complete_in_history, setup, s
 	ary_value_release(&reader);
 	store_test_reopen(test);
 	store_test_compact(test);
-	assert_string_equal(get(test, "quiet", revision(seq)), "");
+
+	struct ary_point_in_time when = revision(seq);
+	struct ary_history *history;
+	struct ary_history_point at;
+	struct ary_value old;
+
+	assert_int_equal(ary_history_open(test->store, NULL, &history, NULL), ARY_OK);
+	assert_int_equal(ary_history_resolve(history, &when, &at, NULL), ARY_OK);
+	assert_int_equal(ary_history_get(history, ary_bytes_of("quiet"), &at, &old, NULL), ARY_OK);
+	assert_null(large_check(&old, 1, 640, 0));
+	ary_value_release(&old);
+	ary_history_close(history);
 }
 
 TEST_WITH(undo_and_export_skip_the_excepted_prefix, setup, store_test_teardown)
