@@ -12,7 +12,7 @@ cd "$work" || exit 1
 stat_of() {
 	curl -qsS "$url_a/stats" | jq -r ".$1"
 }
-has_settled() {
+has_shrunk_to() {
 	[ "$(stat_of live_bytes)" -le "$1" ]
 }
 has_key() {
@@ -88,9 +88,9 @@ ask 200 "$url_a/keys?key=named"
 ask 200 "$url_a/keys?prefix=listed&include=value"
 ask 200 "$url_a/changes?after=0"
 put small 'first[10-69]'
-check "the cache shrinks" wait_for has_settled 1048576
+check "the cache shrinks" wait_for has_shrunk_to 1048576
 for key in get head unchanged named job.lock; do
-	check "$key stays" has_key $key
+	check "$key is not evicted" has_key $key
 done
 has_key listed && fail "a list or a feed counts as a read"
 # On one connection, the reply cache answers from the third GET on. The hot key is an old one, which

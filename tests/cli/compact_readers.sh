@@ -3,7 +3,7 @@
 # Promise: a compaction frees large segments by truncating them, but never one that somebody can
 # still read. A slow download, a slow export and a copy of hard links all stay whole. The space
 # comes back when the last client is done. A full compaction cuts off a slow read of the history,
-# which is no error of the server.
+# which is not an error of the server.
 # Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"

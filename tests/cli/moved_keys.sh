@@ -39,11 +39,11 @@ assert_stdout 'deleted 1\n'
 refused() {
 	for words; do
 		# shellcheck disable=SC2086 # these are words
-		expect 3 $words "$place"
+		expect 3 $words "$store_option"
 		assert_stdout ''
 	done
 }
-place=--server=$url_a
+store_option=--server=$url_a
 refused 'get p/here p/away/n'
 expect 0 set --server "$url_a" p/away/n 1
 expect 0 rm --server "$url_b" --prefix p/
@@ -55,8 +55,8 @@ expect 0 set --server "$url_a" p/here 1
 stop TERM a
 expect 1 places --server "$url_b" --json
 equals "the report without a shard" "$(jq -c '[.ok, (.shards | length)]' out)" '[false,1]'
-place=--dir=$work/storea
+store_option=--dir=$work/storea
 refused 'get p/here p/away/n' 'rm --prefix p/' 'rm --all' 'stat p/away/n' 'incr p/away/n' \
 	'expire p/away/n 1h' 'rm --dry-run p/away/n' 'rm --dry-run --prefix p/'
-expect 0 get "$place" p/here
+expect 0 get "$store_option" p/here
 finish

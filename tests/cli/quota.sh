@@ -26,7 +26,7 @@ gets 200 root GET stats
 check "the parts of refused values are stale" \
 	[ "$(sed 's/.*"live_bytes":\([0-9]*\).*/\1/' body)" -lt 2500000 ]
 
-# A known length is refused before the body. The framing of a form is no part of the value.
+# A known length is refused before the body. The framing of a form is not part of the value.
 is_refused_early() {
 	gets 413 ann "$@" -H 'Expect: 100-continue' --expect100-timeout 60 -D head
 	! grep -q Continue head || fail "the server has asked for the body: $*"

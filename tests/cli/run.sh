@@ -92,9 +92,9 @@ expect 126 run prod/ -- ./keys
 expect 127 run path/ -- true
 describe='echo $PPID; ls /proc/self/fd; cat; exec env --list-signal-handling true 2>&1'
 env --default-signal=PIPE,XFSZ sh -c "$describe" <<<input >direct 7<keys
-for place in --dir=local "--server=$server_url"; do
-	"$aryavarth" run "$place" prod/ -- sh -c "$describe" <<<input >through 7<keys
-	check "$place: parent, files and signals are the caller's" diff direct through
+for store_option in --dir=local "--server=$server_url"; do
+	"$aryavarth" run "$store_option" prod/ -- sh -c "$describe" <<<input >through 7<keys
+	check "$store_option: parent, files and signals are the caller's" diff direct through
 done
 
 # ---- A feed with a Reset, a delete and a late Expire; a feed that is cut ----

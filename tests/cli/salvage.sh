@@ -15,14 +15,14 @@ said() {
 	}
 }
 
-# place_of TEXT: the offset of TEXT in the log.
-place_of() {
+# offset_of TEXT: the offset of TEXT in the log.
+offset_of() {
 	grep -abo "$1" data/logs/0.log | head -n 1 | cut -d: -f1
 }
 
 # damage TEXT: changes a byte of TEXT in the log.
 damage() {
-	printf 'X' | dd of=data/logs/0.log bs=1 seek="$(place_of "$1")" conv=notrunc 2>/dev/null
+	printf 'X' | dd of=data/logs/0.log bs=1 seek="$(offset_of "$1")" conv=notrunc 2>/dev/null
 }
 
 for n in 1 2 3 4; do
@@ -94,7 +94,7 @@ said '^0\.log: part 2 of the large value with seq [0-9]* is lost, and so is the 
 expect 0 get --dir new large
 assert_stdout small
 
-# The line of a key that was written again is no loss for that key.
+# The line of a key that was written again is not a loss for that key.
 rm -rf data new
 cp -Rp intact data
 damage value2
@@ -133,9 +133,10 @@ stop_server TERM
 # the key is longer than any key.
 seq 2000 | sed 's/.*/{"cmd":"Set","key":"many&","value":"&"}/' >many
 expect 0 import --dir wide many
-place=$(grep -abo '"many100"' wide/logs/0.log | cut -d: -f1)
+key_offset=$(grep -abo '"many100"' wide/logs/0.log | cut -d: -f1)
 head -c 70000 /dev/zero | tr '\0' '\377' |
-	dd of=wide/logs/0.log bs=70000 seek=$((place + 3)) oflag=seek_bytes conv=notrunc 2>/dev/null
+	dd of=wide/logs/0.log bs=70000 seek=$((key_offset + 3)) oflag=seek_bytes conv=notrunc \
+		2>/dev/null
 expect 1 salvage wide rest
 expect 0 get --dir rest many2000
 assert_stdout '2000'

@@ -144,7 +144,7 @@ ask 400 "$server_url/keys/notes/3?at=2999-01-01"
 ask 400 "$server_url/keys/notes/3?at=9007199254740991"
 ask 400 "$server_url/keys/notes/3?limit=5"
 ask 400 "$server_url/changes?undo=1h&after=3"
-check "HEAD works" curl -qsSfI -o /dev/null "$server_url/changes?undo=$good"
+check "HEAD of an undo succeeds" curl -qsSfI -o /dev/null "$server_url/changes?undo=$good"
 stop_server TERM
 
 expect 0 get --dir store --at "$now" notes/3

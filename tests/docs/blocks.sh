@@ -79,8 +79,8 @@ serve_cluster() {
 		copy_pid="$copy_pid $!"
 	done
 	for i in 1 2 3; do
-		wait_for grep -q 'event=serving' "$i.log" || fail "machine $i does not serve"
-		wait_for grep -q 'event=leader' "$i.log" || fail "machine $i knows no leader"
+		wait_for grep -q 'event=serving' "$i.log" || fail "node $i does not serve"
+		wait_for grep -q 'event=leader' "$i.log" || fail "node $i knows no leader"
 	done
 	copy_url=$(url_in page/1.log)
 	second_url=$(url_in page/2.log)
@@ -98,7 +98,7 @@ run_page() {
 
 at_exit 'cd "$work"; end_processes_in "$work/page"'
 
-# People see curl's progress; it is no part of the output.
+# People see curl's progress; it is not part of the output.
 echo silent >"$work/.curlrc"
 CURL_HOME=$work
 mkdir "$work/bin"

@@ -11,7 +11,7 @@
 page=docs/TUTORIAL.md
 mkdir "$work/bin" "$work/page"
 ln -s "$aryavarth" "$work/bin/aryavarth"
-# People see curl's progress; it is no part of the output.
+# People see curl's progress; it is not part of the output.
 echo silent >"$work/.curlrc"
 export PATH="$work/bin:$PATH" CURL_HOME="$work" ARYAVARTH_LISTEN="$host:8080"
 # On a busy host, the leader would change again and again.

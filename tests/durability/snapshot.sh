@@ -10,8 +10,8 @@
 cd "$work" || exit 1
 export ARYAVARTH_CHECKPOINT_BYTES_MIN=1 ARYAVARTH_ROTATE_BYTES=200000
 
-# figure NAME: what stats says it is.
-figure() {
+# stat_of NAME: what stats says it is.
+stat_of() {
 	run stats
 	sed -n "s/^$1 //p" out
 }
@@ -26,7 +26,7 @@ portrait() {
 replay() {
 	cp data/logs/SNAPSHOT kept
 	ARYAVARTH_CHECKPOINT_BYTES_MIN=0
-	check "all lines are read" [ "$(figure recovered_records)" -gt 100 ]
+	check "all lines are read" [ "$(stat_of recovered_records)" -gt 100 ]
 	portrait >replayed
 	ARYAVARTH_CHECKPOINT_BYTES_MIN=1
 	mv kept data/logs/SNAPSHOT
@@ -35,7 +35,7 @@ replay() {
 # same WHAT: the start uses the hint file, and a full replay gives the same store.
 same() {
 	check "$1: there is a hint file" [ -e data/logs/SNAPSHOT ]
-	check "$1: hardly a line is read" [ "$(figure recovered_records)" -le 2 ]
+	check "$1: hardly a line is read" [ "$(stat_of recovered_records)" -le 2 ]
 	portrait >used
 	replay
 	check "$1: a full replay gives the same store" cmp used replayed
@@ -66,7 +66,7 @@ for n in 1 2 3 4 5; do
 	curl -s -o /dev/null -X PUT -d "after $n" "$server_url/keys/after$n"
 done
 stop_server KILL
-check "little is read after a kill" [ "$(figure recovered_records)" -le 9 ]
+check "little is read after a kill" [ "$(stat_of recovered_records)" -le 9 ]
 expect 0 get after5
 assert_stdout 'after 5'
 portrait >used
@@ -86,7 +86,7 @@ for at in 5 100 300 $((size / 2)) $((size - 1)); do
 	cp data/logs/SNAPSHOT aside
 	damage data/logs/SNAPSHOT "$at"
 	check "a hint file with byte $at damaged is ignored" \
-		[ "$(figure recovered_records)" -gt 100 ]
+		[ "$(stat_of recovered_records)" -gt 100 ]
 	cp aside data/logs/SNAPSHOT
 	damage data/logs/SNAPSHOT "$at"
 	serve

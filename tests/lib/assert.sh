@@ -157,7 +157,7 @@ has() {
 	done
 }
 
-# count ARGUMENT...: prints the number of matching lines, as `grep -c` does. None is no failure.
+# count ARGUMENT...: prints the number of matching lines, as `grep -c` does. Zero is not a failure.
 count() {
 	grep -c "$@" || (($? == 1))
 }

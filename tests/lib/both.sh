@@ -12,27 +12,28 @@ comparable() {
 	sed -e 's/\(seq"\{0,1\}[ :]\)[0-9]*/\1N/' -e 's/[0-9-]\{10\}T[0-9:.]*Z/TIME/g' "$1"
 }
 
-# seq_at PLACE KEY: prints the revision of KEY. PLACE is --server=URL or --dir=DIR.
+# seq_at STORE KEY: prints the revision of KEY. STORE is --server=URL or --dir=DIR.
 seq_at() {
 	"$aryavarth" list --json --limit 1 --prefix "$2" "$1" | sed 's/.*"seq":\([0-9]*\)}$/\1/'
 }
 
-# run_at PLACE STATUS ARGUMENT...: as `expect`, with $input. An argument @KEY stands for the
+# run_at STORE STATUS ARGUMENT...: as `expect`, with $input. An argument @KEY stands for the
 # revision of KEY.
 run_at() {
 	local word arguments=()
-	place=$1
+	store_option=$1
 	wanted_status=$2
 	shift 2
 	for word; do
-		case $word in @?*) word=$(seq_at "$place" "${word#@}") ;; esac
+		case $word in @?*) word=$(seq_at "$store_option" "${word#@}") ;; esac
 		arguments+=("$word")
 	done
 	set -- "${arguments[@]}"
 	status=0
-	"$aryavarth" "$place" "$@" >"$work/out" 2>"$work/err" <"$input" || status=$?
+	"$aryavarth" "$store_option" "$@" >"$work/out" 2>"$work/err" <"$input" || status=$?
 	[ "$status" -eq "$wanted_status" ] ||
-		fail "$place $1 ${2-}: status $status, not $wanted_status: $(head -n 3 "$work/err")"
+		fail "$store_option $1 ${2-}: status $status, not $wanted_status:" \
+			"$(head -n 3 "$work/err")"
 }
 
 # both STATUS ARGUMENT...: the server and the directory give STATUS and the same output. With the

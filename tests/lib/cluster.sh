@@ -133,10 +133,11 @@ unmount_stores() {
 
 # corrupt_record N PATTERN: changes the third byte of the last match in the log of node N.
 corrupt_record() {
-	place=$(grep -a -b -o -H -- "$2" "$work/store$1"/logs/*.log | tail -n 1)
-	flipped=${place%%:*}
-	place=${place#*:}
-	printf '~' | dd of="$flipped" bs=1 seek="$((${place%%:*} + 2))" conv=notrunc 2>/dev/null
+	location=$(grep -a -b -o -H -- "$2" "$work/store$1"/logs/*.log | tail -n 1)
+	segment_file=${location%%:*}
+	location=${location#*:}
+	printf '~' | dd of="$segment_file" bs=1 seek="$((${location%%:*} + 2))" conv=notrunc \
+		2>/dev/null
 }
 
 url_of() {
@@ -153,7 +154,7 @@ find_leader() {
 	claims_leadership 1 || claims_leadership 2 || claims_leadership 3
 }
 
-# find_roles: sets $leader, $follower and $other to the numbers of machines, and $lead_url,
+# find_roles: sets $leader, $follower and $other to the numbers of nodes, and $lead_url,
 # $follow_url and $other_url.
 leader=0
 follower=
@@ -170,7 +171,7 @@ find_roles() {
 	other_url=$(url_of "$other")
 }
 
-# change_members ARGUMENT...: `cluster` with these succeeds, or did so before: on a busy machine its
+# change_members ARGUMENT...: `cluster` with these succeeds, or did so before: on a busy host its
 # answer may come too late, or get lost with the leader.
 change_members() {
 	"$aryavarth" cluster "$@" --timeout-ms 20000 >"$work/said" 2>&1 ||

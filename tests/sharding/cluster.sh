@@ -24,20 +24,20 @@ gets() {
 	check "status $*" ask_retrying "$@"
 }
 
-# has_greetings URL: that node has heard the versions of all three.
-has_greetings() {
+# knows_versions URL: that node has heard the versions of all three.
+knows_versions() {
 	[ "$(curl -s "$1/cluster" | grep -o '"version":"[^"]' | wc -l)" -eq 3 ]
 }
 
-await_greetings() {
+await_versions() {
 	for url in "$url_1" "$url_2" "$url_3"; do
-		check "$url has heard all nodes" wait_for has_greetings "$url"
+		check "$url has heard all nodes" wait_for knows_versions "$url"
 	done
 }
 
 start_steady
 check "an unsharded cluster says nothing of routes" [ ! -s "$work/err" ]
-await_greetings
+await_versions
 serve --dir "$work/single" --listen "$host:7080"
 single=$server_url
 gets 201 -X PUT -d one "$lead_url/keys/p/1"
@@ -48,7 +48,7 @@ refuses 'empty' q/ --server "$single" --to "$follow_url"
 gets 200 "$single/places"
 check "the placement map is empty" has body '^{}$'
 gets 204 -X DELETE "$single/keys/q/1"
-# After their start, two machines have not heard of the third one. They restart in turn, as
+# After their start, two nodes have not heard of the third one. They restart in turn, as
 # followers, so that no election is needed.
 stop TERM 3
 stop TERM 2
@@ -58,11 +58,11 @@ gets 404 "$url_2/keys/aryavarth:places"
 expect 0 cluster lead "$host:7072" --server "$url_1" --timeout-ms 20000
 stop TERM 1
 start_node 1
-check "two machines are ready" wait_for are_ready 1 2
+check "two nodes are ready" wait_for are_ready 1 2
 refuses "$host:7073 is missing" p/ --server "$url_1" --to "$single"
 start_node 3
-check "all machines are ready again" wait_for are_ready 1 2 3
-await_greetings
+check "all nodes are ready again" wait_for are_ready 1 2 3
+await_versions
 for url in "$url_1" "$url_2" "$url_3"; do
 	gets 404 "$url/keys/aryavarth:places"
 done

@@ -80,8 +80,8 @@ assert_stdout 1
 start_store 1
 
 # ---- The servers are killed after each step, and the command ends there ----
-# put_place URL STATE MEMBERS: takes a step. $tag is the number in the reply.
-put_place() {
+# put_placement URL STATE MEMBERS: takes a step. $tag is the number in the reply.
+put_placement() {
 	curl -qsS -D head -o body -X PUT --data-binary "{\"x/\":{\"state\":\"$2\",$3}}" "$1/places"
 	tag=$(sed -n 's/^ETag: "\([0-9]*\)".*/\1/p' head)
 	[ -n "$tag" ] || fail "$2 at $1: $(cat body)"
@@ -89,10 +89,10 @@ put_place() {
 
 # take_steps COUNT FROM TO: the first steps of a move of x/.
 take_steps() {
-	put_place "$2" here "\"to\":\"$3\""
+	put_placement "$2" here "\"to\":\"$3\""
 	move=$tag
 	[ "$1" -ge 2 ] || return 0
-	put_place "$3" copying "\"at\":\"$2\",\"move\":$move"
+	put_placement "$3" copying "\"at\":\"$2\",\"move\":$move"
 	[ "$1" -ge 3 ] || return 0
 	curl -qsS "$2/changes?prefix=x/&after=9007199254740991" >lines
 	mark=$(sed -n '$s/^{"seq":\([0-9]*\),.*/\1/p' lines)
@@ -101,11 +101,11 @@ take_steps() {
 	[ "$1" -ge 4 ] || mv half lines
 	curl -qsS -o body -X POST -T lines "$3/changes?move=$move"
 	[ "$1" -ge 4 ] || return 0
-	put_place "$3" copying "\"at\":\"$2\",\"move\":$move,\"copied\":$mark"
+	put_placement "$3" copying "\"at\":\"$2\",\"move\":$move,\"copied\":$mark"
 	[ "$1" -ge 5 ] || return 0
-	put_place "$2" away "\"at\":\"$3\",\"move\":$move,\"copied\":$mark"
+	put_placement "$2" away "\"at\":\"$3\",\"move\":$move,\"copied\":$mark"
 	[ "$1" -ge 6 ] || return 0
-	put_place "$3" here "\"move\":$move,\"copied\":$mark"
+	put_placement "$3" here "\"move\":$move,\"copied\":$mark"
 }
 
 seq 1 20 | sed 's|.*|{"cmd":"Set","key":"x/&","value":"old"}|' >lines

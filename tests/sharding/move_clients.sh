@@ -81,11 +81,11 @@ for url in "$url_a" "$url_b"; do
 	check "versions say since when they are known" grep -q '"since":"20' body
 done
 ask 410 "$url_b/changes?undo=1h"
-for question in undo at; do
-	ask 200 "$url_a/changes?$question=$before"
+for parameter in undo at; do
+	ask 200 "$url_a/changes?$parameter=$before"
 	check "the old store has its own keys" grep -q '"key":"other".*"value":"stays"' body
 	lacks body '"key":"p/'
-	[ $question = at ] || lacks body aryavarth:places
+	[ $parameter = at ] || lacks body aryavarth:places
 done
 check "a whole state says that it is a shard's" grep -q 'aryavarth:places.*unknown' body
 

@@ -118,8 +118,8 @@ step() {
 	tag=$(sed -n 's/^ETag: "\([0-9]*\)".*/\1/p' head)
 }
 
-# hand_over URL: the store at URL takes p/ over from an empty a, which keeps its copy.
-hand_over() {
+# transfer_prefix URL: the store at URL takes p/ over from an empty a, which keeps its copy.
+transfer_prefix() {
 	renew a --tls-ca cert.pem
 	step "$url_a" here "\"to\":\"$1\""
 	numbers="\"move\":$tag,\"copied\":$tag"
@@ -131,7 +131,7 @@ hand_over() {
 }
 
 renew_secure
-hand_over "$secure"
+transfer_prefix "$secure"
 expect 3 move p/ --take-back --server "$url_a"
 assert_stderr 'may be running.*--force'
 kill -STOP "$pid_b"
@@ -154,7 +154,7 @@ ask 404 "$url_a/keys/p/1"
 # The target has given the keys on, and is getting them back.
 renew b --listen "$host:7082"
 renew c
-hand_over "$url_b"
+transfer_prefix "$url_b"
 ask 200 "$url_b/changes"
 mv body backup
 # Else the move's repair would remove the old copy.

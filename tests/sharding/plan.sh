@@ -23,18 +23,18 @@ says() {
 	grep -q -- "$1" out || fail "no '$1' in: $(cat out)"
 }
 
-# places STATUS ARGUMENT...
-places() {
-	places_status=$1
+# expect_topology STATUS ARGUMENT...
+expect_topology() {
+	topology_status=$1
 	shift
-	expect "$places_status" places --server "$url_a" --token-file "the token's file" "$@"
+	expect "$topology_status" places --server "$url_a" --token-file "the token's file" "$@"
 }
 
 # refuses PATTERN ARGUMENT...: there is no plan, for this reason.
 refuses() {
 	reason=$1
 	shift
-	places 1 --plan "$@"
+	expect_topology 1 --plan "$@"
 	assert_stderr "$reason"
 	assert_stdout ''
 }
@@ -68,7 +68,7 @@ print_keys() {
 # balance ARGUMENT...: makes a plan, and runs it.
 balance() {
 	began=$(date +%s%N)
-	places 0 --plan "$@"
+	expect_topology 0 --plan "$@"
 	echo "$shape: $keys keys, $(count -v '^#' out) lines," \
 		"planned in $((($(date +%s%N) - began) / 1000000)) ms"
 	cat out >>plans
@@ -88,7 +88,7 @@ for shape in $cases; do
 	expect 0 import --server "$url_a" --token-file "the token's file" lines
 	balance --to "$url_b"
 	balance --to "$url_c"
-	places 0
+	expect_topology 0
 	mv out table
 	check "$shape: all keys are there" [ "$(awk '/^ +[0-9]+  http/ { sum += $1 }
 		END { print sum }' table)" -eq $((keys + 1)) ]
@@ -100,7 +100,7 @@ for shape in $cases; do
 			printf "%s: the fullest shard has %.3f times the mean\n", shape, ratio
 			exit !(shards == 3 && sum == all && ratio <= 1.2)
 		}' table || fail "$shape: the sizes are wrong: $(cat body table plans)"
-	places 0 --plan --to "$url_c"
+	expect_topology 0 --plan --to "$url_c"
 	says 'balanced already'
 	for each in a b c; do stop TERM $each; done
 done
@@ -115,10 +115,10 @@ check "no plan has a control character" [ "$(count '[[:cntrl:]]' plans)" -eq 0 ]
 # ---- What cannot be balanced, and refusals ----
 
 start_three
-places 0 --plan
+expect_topology 0 --plan
 says 'only one shard'
-places 2 --to "$url_b"
-places 2 --plan --repair
+expect_topology 2 --to "$url_b"
+expect_topology 2 --plan --repair
 head -c 1500000 /dev/zero >large
 for key in large large2 %00 %FF%FF %C3; do
 	ask 201 -u ":$token" -T large "$url_a/keys/$key"
@@ -126,7 +126,7 @@ done
 ask 201 -u ":$token" -X PUT -d 1 "$url_c/keys/own"
 refuses 'has keys of its own' --to "$url_c"
 start d --tokens tokens --disk-reserve-bytes 1PiB
-places 0 --plan --to "$url_d"
+expect_topology 0 --plan --to "$url_d"
 assert_stderr "$url_d would get [0-9]* bytes, but has only 0 free beyond its reserve"
 stop TERM d
 expect 0 places --plan --server "http://:$token@${url_a#*//}" --to "$url_b"
@@ -135,7 +135,7 @@ says 'Set ARYAVARTH_TOKEN'
 says 'cannot be balanced further'
 check "the plan lacks the password" [ "$(count -- "$token" out)" -eq 0 ]
 ARYAVARTH_TOKEN=$token sh -e <out >moved 2>&1 || fail "the plan fails: $(cat moved)"
-places 0 --plan
+expect_topology 0 --plan
 says 'cannot be balanced:'
 
 expect 0 places --server "$url_a" --token-file monitor
@@ -162,7 +162,7 @@ plan_beside() {
 		print "}"
 	}' first_map >map
 	ask 204 -u ":$token" -H "If-Match: $etag" -T map "$url_a/places"
-	places 0 --plan
+	expect_topology 0 --plan
 }
 stop TERM a
 stop TERM c

@@ -38,11 +38,11 @@ id=$(header Aryavarth-Store)
 # set_route URL PREFIX FIRST MORE...: tells the store at URL that shard $id has these addresses.
 set_route() {
 	entry="\"$2\":{\"state\":\"away\",\"store\":$id,\"at\":\"$3\""
-	places=$1/places
+	map_url=$1/places
 	shift 3
 	also=$(printf ',"%s"' "$@")
 	[ $# -eq 0 ] || entry="$entry,\"also\":[${also#,}]"
-	ask 204 -X PUT -d "{$entry}}" "$places"
+	ask 204 -X PUT -d "{$entry}}" "$map_url"
 }
 
 # route URL...: gives a these addresses for p/, and restarts a, so that it begins with the first.
@@ -52,8 +52,8 @@ route() {
 	start a
 }
 
-# arrivals PATTERN COUNT: so many requests like PATTERN have reached the mock.
-arrivals() {
+# assert_received PATTERN COUNT: so many requests like PATTERN have reached the mock.
+assert_received() {
 	[ "$(count -- "$1" arrived)" = "$2" ] || fail "not $2 times '$1': $(cat arrived)"
 }
 
@@ -149,40 +149,40 @@ route "$mock/no-leader" "$mock/broken" "$mock/works"
 ask 200 "$url_a/places"
 ask 500 -X PUT -d value -H "Aryavarth-Store: $(header Aryavarth-Store)" "$url_a/keys/p/once"
 is_problem outcome-unknown
-arrivals "^PUT /no-leader/keys/p/once 5 $id\$" 1
-arrivals "^PUT /broken/keys/p/once 5 $id\$" 1
-arrivals '/works/keys/p/once' 0
+assert_received "^PUT /no-leader/keys/p/once 5 $id\$" 1
+assert_received "^PUT /broken/keys/p/once 5 $id\$" 1
+assert_received '/works/keys/p/once' 0
 ask 200 -X PUT -d value "$url_a/keys/p/next"
 has head '^Location: /keys/x'
-arrivals /keys/p/next 1
+assert_received /keys/p/next 1
 route "$mock/no-leader" "$mock/broken" "$mock/works"
 ask 200 "$url_a/keys/p/read"
 is_body mock
 route "$mock/no-leader" "$mock/works"
 ask 503 -T large "$url_a/keys/p/long"
 is_problem no-leader
-arrivals /keys/p/long 1
+assert_received /keys/p/long 1
 
 # ---- After a timeout, requests begin elsewhere ----
 wait "$reader" "$writer" "$deleter" "$stuck_writer" "$busy_writer" "$busy_reader" "$hasty_reader"
 check "a read fails over" grep -qx mock frozen_read
 check "a write fails over after a ping" grep -qx mock frozen_write
-arrivals '^GET /frozen/w/livez' 1
-arrivals '^PUT /works/w/keys/w/1 1 ' 1
+assert_received '^GET /frozen/w/livez' 1
+assert_received '^PUT /works/w/keys/w/1 1 ' 1
 check "a delivered write gets outcome-unknown" grep -q outcome-unknown stuck_write
-arrivals /keys/s/1 1
+assert_received /keys/s/1 1
 check "a write waits for a node that answers pings" grep -qx mock busy_write
-arrivals /keys/b/1 1
+assert_received /keys/b/1 1
 check "a read without another address waits" grep -qx mock busy_read
-arrivals '^GET /busy/l/livez' 0
+assert_received '^GET /busy/l/livez' 0
 check "a delete by prefix fails over" grep -qx mock frozen_delete
-arrivals '^GET /frozen/d/livez' 1
-arrivals '^DELETE ' 1
+assert_received '^GET /frozen/d/livez' 1
+assert_received '^DELETE ' 1
 ask 200 "$url_b/keys/r/2"
 ask 200 -X PUT -d x "$url_b/keys/w/2"
 ask 200 -X PUT -d x "$url_b/keys/s/2"
-arrivals ' /frozen/' 3
-arrivals ' /stuck/' 3 # the write, a ping before it, and one beside it
+assert_received ' /frozen/' 3
+assert_received ' /stuck/' 3 # the write, a ping before it, and one beside it
 
 # ---- A kept-alive connection to a node that has died gets no write ----
 route "$url_b" "$mock/works"

@@ -9,8 +9,8 @@
 . "$(dirname "$0")/../lib/cluster.sh"
 # shellcheck disable=SC2154 # set by shell.sh and cluster.sh
 
-# has_greetings: the leader has heard the versions of all three.
-has_greetings() {
+# knows_versions: the leader has heard the versions of all three.
+knows_versions() {
 	[ "$(curl -s "$url_1/cluster" | grep -o '"version":"[^"]' | wc -l)" -eq 3 ]
 }
 
@@ -43,7 +43,7 @@ start_steady
 stop TERM 2
 start_through slow 2
 await_health
-check "the leader has heard all nodes" wait_for has_greetings
+check "the leader has heard all nodes" wait_for knows_versions
 copying='"state":"copying","at":"http://127.0.0.1:1"'
 
 misses "$copying,\"move\":1"

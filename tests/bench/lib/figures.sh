@@ -50,13 +50,13 @@ read_medians() {
 	done < <(list_samples "$@" | take_medians)
 }
 
-has_figure() {
+has_stat() {
 	[[ -n ${median_of[$1|$2|$3]-} ]]
 }
 
-# figure CASE SERVER FIGURE: as people read it, or "-" if it was not measured.
-figure() {
-	has_figure "$@" || { echo -; return; }
+# median CASE SERVER FIGURE: as people read it, or "-" if it was not measured.
+median() {
+	has_stat "$@" || { echo -; return; }
 	awk -v x="${median_of[$1|$2|$3]}" 'BEGIN {
 		printf((x >= 100 || x == int(x) ? "%.0f\n" : x >= 10 ? "%.1f\n" : "%.2f\n"), x)
 	}' | sed -E ':more; s/([0-9])([0-9]{3})(,|$)/\1,\2\3/; t more'
@@ -80,13 +80,13 @@ begin_table() {
 	echo
 }
 
-# figure_row TEXT CASE FIGURE: one figure of each server of the table.
-figure_row() {
+# stat_row TEXT CASE FIGURE: one figure of each server of the table.
+stat_row() {
 	local name
-	has_figure "$2" aryavarth "$3" || return 0
+	has_stat "$2" aryavarth "$3" || return 0
 	printf '| %s |' "$1"
 	for name in "${columns[@]}"; do
-		printf ' %s |' "$(figure "$2" "$name" "$3")"
+		printf ' %s |' "$(median "$2" "$name" "$3")"
 	done
 	echo
 }
@@ -98,13 +98,13 @@ list_cases() {
 
 # cost_cell CASE SERVER: the processor time, and for another server ours divided by that.
 cost_cell() {
-	printf '%s' "$(figure "$1" "$2" cpu)"
-	! has_figure "$1" "aryavarth/$2" cpu || printf ' (%s)' "$(figure "$1" "aryavarth/$2" cpu)"
+	printf '%s' "$(median "$1" "$2" cpu)"
+	! has_stat "$1" "aryavarth/$2" cpu || printf ' (%s)' "$(median "$1" "aryavarth/$2" cpu)"
 }
 
 rate_cell() {
-	printf '%s' "$(figure "$1" "$2" rate)"
-	! has_figure "$1" "$2" p99 || printf ' (%s)' "$(figure "$1" "$2" p99)"
+	printf '%s' "$(median "$1" "$2" rate)"
+	! has_stat "$1" "$2" p99 || printf ' (%s)' "$(median "$1" "$2" p99)"
 }
 
 # print_rows SECTION CELL-FUNCTION

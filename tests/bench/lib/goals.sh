@@ -6,13 +6,13 @@
 # goal TEXT most|least LIMIT CASE FIGURE [SERVER]: with SERVER, the figure is ours divided by its.
 goal() {
 	local name verdict='**not met**' versus=${6:+/$6}
-	has_figure "$4" "aryavarth$versus" "$5" || return 0
+	has_stat "$4" "aryavarth$versus" "$5" || return 0
 	awk -v x="${median_of[$4|aryavarth$versus|$5]}" -v limit="${3//,/}" -v sense="$2" \
 		'BEGIN { exit !(sense == "most" ? x <= limit : x >= limit) }' && verdict=met
 	printf '| %s | at %s %s |' "$1" "$2" "$3"
 	for name in "${shown[@]}"; do
 		[[ ${6-} != direct ]] || versus=/$(direct_of "$name")
-		printf ' %s |' "$(figure "$4" "$name$versus" "$5")"
+		printf ' %s |' "$(median "$4" "$name$versus" "$5")"
 	done
 	echo " $verdict |"
 }

@@ -7,7 +7,7 @@
 print_loss() {
 	local case
 	list_cases "$2" "$kept"/*.samples | while read -r case; do
-		! has_figure "$case" "aryavarth/$1" "$2" ||
+		! has_stat "$case" "aryavarth/$1" "$2" ||
 			printf '%s\t%s\n' "${median_of[$case|aryavarth/$1|$2]}" "$case"
 	done | awk -F'\t' -v peer="$1" -v sense="$3" -v text="$4" '
 	{ loss = sense == "more" ? $1 : 1 / $1 }
@@ -63,10 +63,10 @@ make_results() {
 headline() {
 	local peer theirs=
 	for peer in "${@:3}"; do
-		theirs+="${theirs:+, }${peer/etcd/etcd (gRPC)}: $(figure "$2" "$peer" cpu) µs"
+		theirs+="${theirs:+, }${peer/etcd/etcd (gRPC)}: $(median "$2" "$peer" cpu) µs"
 	done
-	printf '| %s | %s | %s µs | %s |\n' "$1" "$(figure "$2" aryavarth rate)" \
-		"$(figure "$2" aryavarth cpu)" "$theirs"
+	printf '| %s | %s | %s µs | %s |\n' "$1" "$(median "$2" aryavarth rate)" \
+		"$(median "$2" aryavarth cpu)" "$theirs"
 }
 
 # The figures that README.md shows.

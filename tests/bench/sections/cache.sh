@@ -39,10 +39,10 @@ print_cache() {
 		base64. The directory is measured every 5 ms. Its bound is 1.5 GiB + 64 MiB.
 	END
 	begin_table '' aryavarth
-	figure_row 'hits, %' "$case" hits
-	figure_row 'hits of LRU, %' "$case" 'LRU hits'
-	figure_row 'responses 507' "$case" refused
-	figure_row 'peak size of the directory, GiB' "$case" 'of size'
-	figure_row '... under 4 GiB of PUTs of new keys' 'cache, only PUTs' 'of size'
-	figure_row '... responses 507 there' 'cache, only PUTs' refused
+	stat_row 'hits, %' "$case" hits
+	stat_row 'hits of LRU, %' "$case" 'LRU hits'
+	stat_row 'responses 507' "$case" refused
+	stat_row 'peak size of the directory, GiB' "$case" 'of size'
+	stat_row '... under 4 GiB of PUTs of new keys' 'cache, only PUTs' 'of size'
+	stat_row '... responses 507 there' 'cache, only PUTs' refused
 }

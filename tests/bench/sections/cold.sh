@@ -155,20 +155,20 @@ print_cold() {
 	paragraph <<-END
 		## A store larger than its memory (\`cold\`)
 
-		The server has default options and $(figure "$case" aryavarth keys) values of
-		1 KB, which take $(figure "$case" aryavarth store) MiB. A memory cgroup limits it to
-		$(figure "$case" aryavarth limit) MiB. The disk is ext4 on a loop device with direct
+		The server has default options and $(median "$case" aryavarth keys) values of
+		1 KB, which take $(median "$case" aryavarth store) MiB. A memory cgroup limits it to
+		$(median "$case" aryavarth limit) MiB. The disk is ext4 on a loop device with direct
 		I/O, over a FUSE file that answers each read 1 ms late. With \`dd\`, a read takes
-		$(figure "$case" disk latency) ms, and 16 readers get $(figure "$case" disk rate) a
+		$(median "$case" disk latency) ms, and 16 readers get $(median "$case" disk rate) a
 		second. 16 connections read uniformly. One more reads a key that is in memory, with
 		a pause of 1 ms before each request. Turns are three times as long as elsewhere.
 	END
 	begin_table '' "${shown[@]}"
-	figure_row 'cold GETs a second' "$case" rate
-	figure_row 'processor time per cold GET, us' "$case" cpu
-	figure_row 'disk reads per cold GET' "$case" 'disk reads'
-	figure_row 'KiB read from the disk per cold GET' "$case" 'disk KiB'
-	figure_row 'key in memory, beside the cold readers: p50, ms' "$case" 'warm p50'
-	figure_row 'key in memory, beside the cold readers: p99, ms' "$case" 'warm p99'
-	figure_row 'key in memory, alone: p99, ms' "$case" 'warm p99 alone'
+	stat_row 'cold GETs a second' "$case" rate
+	stat_row 'processor time per cold GET, us' "$case" cpu
+	stat_row 'disk reads per cold GET' "$case" 'disk reads'
+	stat_row 'KiB read from the disk per cold GET' "$case" 'disk KiB'
+	stat_row 'key in memory, beside the cold readers: p50, ms' "$case" 'warm p50'
+	stat_row 'key in memory, beside the cold readers: p99, ms' "$case" 'warm p99'
+	stat_row 'key in memory, alone: p99, ms' "$case" 'warm p99 alone'
 }

@@ -75,14 +75,14 @@ print_disk() {
 		`/proc/PID/io`.
 	END
 	begin_table '' "${shown[@]}" Redis etcd
-	figure_row '100 B JSON: on disk' '100 B JSON, written once' space
+	stat_row '100 B JSON: on disk' '100 B JSON, written once' space
 	for case in '16 KB JSON' '16 KB binary'; do
-		figure_row "$case: on disk" "$case, written once" space
-		figure_row '... after two overwrites' "$case, written 3 times" space
-		figure_row '... of that, outside `history`' "$case, written 3 times" \
+		stat_row "$case: on disk" "$case, written once" space
+		stat_row '... after two overwrites' "$case, written 3 times" space
+		stat_row '... of that, outside `history`' "$case, written 3 times" \
 			'space without history'
-		figure_row '... written, per byte sent' "$case" written
-		figure_row '... processor time per PUT with compaction, us' "$case" \
+		stat_row '... written, per byte sent' "$case" written
+		stat_row '... processor time per PUT with compaction, us' "$case" \
 			'cpu with compaction'
 	done
 }

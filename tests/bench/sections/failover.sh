@@ -20,9 +20,9 @@ takes_write() {
 
 # take_failover_turn CASE SERVER KILL|STOP|disk
 take_failover_turn() {
-	local name=$2 leader follower pid begin patience=()
+	local name=$2 leader follower pid begin timeout_options=()
 	# A write that was forwarded to a leader that hangs may wait long after the election.
-	[[ $3 = KILL ]] || patience=(--max-time 0.1)
+	[[ $3 = KILL ]] || timeout_options=(--max-time 0.1)
 	find_our_leader "$name"
 	follower=$name$((leader % 3 + 1)) pid=${pid_of[$name$leader]}
 	wait_until "$follower" takes_write "$follower"
@@ -33,7 +33,7 @@ take_failover_turn() {
 		kill "-$3" "$pid"
 	fi
 	[[ $3 != KILL ]] || wait "$pid" 2>/dev/null || :
-	wait_until "$follower" takes_write "$follower" "${patience[@]}"
+	wait_until "$follower" takes_write "$follower" "${timeout_options[@]}"
 	sample "$1" "$name" failover "(${EPOCHREALTIME/./} - $begin) / 1000"
 	[[ $3 = KILL ]] || { kill -9 "$pid" && wait "$pid"; } 2>/dev/null || :
 	begin_fallible_node "$name" "$leader"
@@ -64,6 +64,6 @@ print_failover() {
 	END
 	begin_table 'ms until a write is acknowledged' "${shown[@]}"
 	list_cases failover "$kept/failover.samples" | while read -r case; do
-		figure_row "$case" "$case" failover
+		stat_row "$case" "$case" failover
 	done
 }

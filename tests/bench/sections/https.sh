@@ -62,6 +62,6 @@ print_https() {
 	print_costs https
 	echo
 	begin_table "% of the TLS threads' processor time" "${shown[@]}"
-	figure_row 'the busiest thread, with four loops' 'HTTPS GET 100 B, four loops' \
+	stat_row 'the busiest thread, with four loops' 'HTTPS GET 100 B, four loops' \
 		'busiest share'
 }

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
 # shellcheck shell=bash
 # shellcheck disable=SC2034,SC2154 # the parts set variables for each other
-# Instructions of a request, counted by valgrind: the same on a busy machine as on an idle one, so
+# Instructions of a request, counted by valgrind: the same on a busy host as on an idle one, so
 # that a change of a hundredth is seen. Only what runs in the process counts, not the kernel.
 # Comparisons use the program's own count, because most of the total is libmicrohttpd's memset.
 
@@ -105,8 +105,8 @@ print_instructions() {
 	END
 	begin_table '' "${shown[@]}" libmicrohttpd inline-sync
 	for method in GET 'uncached GET' PUT; do
-		figure_row "$method, in the program itself" "$method" 'own instructions'
-		figure_row '... with its libraries' "$method" instructions
-		figure_row '... of that in `memset`' "$method" 'memset instructions'
+		stat_row "$method, in the program itself" "$method" 'own instructions'
+		stat_row '... with its libraries' "$method" instructions
+		stat_row '... of that in `memset`' "$method" 'memset instructions'
 	done
 }

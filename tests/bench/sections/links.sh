@@ -50,6 +50,6 @@ print_links() {
 	END
 	begin_table 'round trips' "${shown[@]}" etcd
 	list_cases 'round trips' "$kept/links.samples" | while read -r case; do
-		figure_row "$case" "$case" 'round trips'
+		stat_row "$case" "$case" 'round trips'
 	done
 }

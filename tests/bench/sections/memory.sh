@@ -106,12 +106,12 @@ print_memory() {
 		cache. Each figure is measured once.
 	END
 	begin_table '' "${shown[@]}" Redis
-	figure_row 'bytes per key' 'keys without TTL' memory
-	figure_row '... after a restart' 'keys without TTL' 'memory after a start'
-	figure_row 'bytes per key with a TTL' 'keys with TTL' memory
-	figure_row '... after a restart' 'keys with TTL' 'memory after a start'
-	figure_row 'seconds until it serves' 'keys without TTL' start
-	figure_row 'seconds until it serves, with TTLs' 'keys with TTL' start
-	figure_row 'MiB more at most, to store and read a value of 1 GiB' 'one large value' peak
-	figure_row '... with the pages of the program' 'one large value' 'resident peak'
+	stat_row 'bytes per key' 'keys without TTL' memory
+	stat_row '... after a restart' 'keys without TTL' 'memory after a start'
+	stat_row 'bytes per key with a TTL' 'keys with TTL' memory
+	stat_row '... after a restart' 'keys with TTL' 'memory after a start'
+	stat_row 'seconds until it serves' 'keys without TTL' start
+	stat_row 'seconds until it serves, with TTLs' 'keys with TTL' start
+	stat_row 'MiB more at most, to store and read a value of 1 GiB' 'one large value' peak
+	stat_row '... with the pages of the program' 'one large value' 'resident peak'
 }

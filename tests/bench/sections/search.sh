@@ -53,7 +53,7 @@ print_search_table() {
 	echo
 	begin_table "$1" aryavarth list
 	list_cases "$2" "$kept/search.samples" | while read -r case; do
-		figure_row "$case" "$case" "$2"
+		stat_row "$case" "$case" "$2"
 	done
 }
 

@@ -116,10 +116,10 @@ print_sync() {
 	END
 	begin_table 'processor time of the server' "${shown[@]}"
 	for case in "${sync_cases[@]}"; do
-		figure_row "$case, us" "$case" sync
-		figure_row '... the list, us' "$case" list
-		figure_row '... first sync / list' "$case" 'sync / list'
+		stat_row "$case, us" "$case" sync
+		stat_row '... the list, us' "$case" list
+		stat_row '... first sync / list' "$case" 'sync / list'
 	done
-	figure_row 'full backup, a million keys, ms' 'full backup' 'cpu ms'
-	figure_row '... elapsed time, ms' 'full backup' ms
+	stat_row 'full backup, a million keys, ms' 'full backup' 'cpu ms'
+	stat_row '... elapsed time, ms' 'full backup' ms
 }

@@ -8,7 +8,7 @@
 packages_of[tail]='redis-server etcd-server'
 tail_rounds_max=3
 tail_us_min=3000000        # a task is repeated until it has run for so long
-tail_settle_us=400000      # the load runs for so long before a task begins
+tail_warmup_us=400000      # the load runs for so long before a task begins
 tail_connections=256       # for each method; with too few, the load would not be open-loop
 expiry_lead_us=            # the time for importing the keys that will expire
 declare -A keys_of=() rate_of=()
@@ -35,7 +35,7 @@ under_load() {
 		${settings_of[$name]}
 	wait_until open grep -qs running "$work/open.err"
 	# The server accepts the connections first, and that pause belongs to no task.
-	sleep "${tail_settle_us}e-6"
+	sleep "${tail_warmup_us}e-6"
 	"${@:2}"
 	kill -USR1 "${pid_of[open]}" && wait "${pid_of[open]}" ||
 		fail_showing "$work/open.err" "$name did not answer as it should"
@@ -58,7 +58,7 @@ counts_for() {
 
 # Samples for each task and method of $work/latencies. SIZE is small or large.
 sample_latencies() {
-	local server=$1 size=$2 task figure us
+	local server=$1 size=$2 task stat us
 	sort -t $'\t' -k 1,2 -k 3,3n "$work/latencies" | awk -F'\t' -v OFS='\t' '
 	function at(name, share) { print task, method " " name, us[int(share * (n - 1) + 1.5)] }
 	function flush() {
@@ -70,10 +70,10 @@ sample_latencies() {
 	$1 != task || $2 != method { flush(); task = $1; method = $2 }
 	{ us[++n] = $3 }
 	$4 > sync { sync = $4 }
-	END { flush() }' | while IFS=$'\t' read -r task figure us; do
-		sample "$task, $size" "$server" "$figure" "$us / 1000"
-		[[ $figure != @(*p99.9|*max|slowest*) ]] || printf '    %-60s %9.2f ms\n' \
-			"$task, round $round, $server, $size, $figure:" "${us}e-3"
+	END { flush() }' | while IFS=$'\t' read -r task stat us; do
+		sample "$task, $size" "$server" "$stat" "$us / 1000"
+		[[ $stat != @(*p99.9|*max|slowest*) ]] || printf '    %-60s %9.2f ms\n' \
+			"$task, round $round, $server, $size, $stat:" "${us}e-3"
 	done
 }
 
@@ -197,7 +197,7 @@ task_expiry() {
 	write_extra "$keys" $((at_us / 1000))
 	post_extra "$1"
 	warm_and_rest "$1"
-	if (($(now_us) + tail_settle_us + 500000 < at_us)); then
+	if (($(now_us) + tail_warmup_us + 500000 < at_us)); then
 		under_load "$1" await_expiry "$1" "$at_us" "$total"
 	else
 		stop hold
@@ -389,14 +389,14 @@ list_tail_tasks() {
 # latency_row TEXT TASK SERVER METHOD
 latency_row() {
 	local size part
-	has_figure "$2, small" "$3" "$4 max" || return 0
+	has_stat "$2, small" "$3" "$4 max" || return 0
 	printf '| %s |' "$1"
 	for size in small large; do
 		for part in p50 p99 p99.9 max; do
-			printf ' %s |' "$(figure "$2, $size" "$3" "$4 $part")"
+			printf ' %s |' "$(median "$2, $size" "$3" "$4 $part")"
 		done
 	done
-	echo " $(figure "$2, large" "$3" "$4 p99.9 / small") |"
+	echo " $(median "$2, large" "$3" "$4 p99.9 / small") |"
 }
 
 print_latencies() {
@@ -414,13 +414,13 @@ print_latencies() {
 
 # Adds the case "worst task" to the figures: the highest of all tasks and sizes.
 find_worst_tasks() {
-	local name figure case worst
+	local name stat case worst
 	for name in "${shown[@]}"; do
-		for figure in {GET,PUT}' p99.9 / small' 'PUT beyond fsync'; do
-			worst=$(list_cases "$figure" "$kept"/*.samples | while read -r case; do
-				echo "${median_of[$case|$name|$figure]-}"
+		for stat in {GET,PUT}' p99.9 / small' 'PUT beyond fsync'; do
+			worst=$(list_cases "$stat" "$kept"/*.samples | while read -r case; do
+				echo "${median_of[$case|$name|$stat]-}"
 			done | sort -g | tail -n 1)
-			median_of["worst task|$name|$figure"]=$worst
+			median_of["worst task|$name|$stat"]=$worst
 		done
 	done
 }
@@ -443,8 +443,8 @@ print_tail() {
 		The load is open-loop: requests are planned at a fixed rate, and a latency counts
 		from the planned time. Half are GETs, and half are durable PUTs of 100 B, of uniform
 		keys. Each half has $tail_connections connections. The rate is a third of what the
-		server can do: $(figure single aryavarth planned) a second for Aryavarth, and
-		$(figure cluster aryavarth planned) for its cluster. The files are in the page
+		server can do: $(median single aryavarth planned) a second for Aryavarth, and
+		$(median cluster aryavarth planned) for its cluster. The files are in the page
 		cache. The row \`nothing\` has no background task.
 
 		Only requests during the task count. A short task is repeated until it has run for

@@ -133,11 +133,11 @@ print_users() {
 		connections, with 2% writes; `calm` has no flood.
 	END
 	begin_table '' aryavarth file-token calm
-	figure_row 'GET: processor time, us' 'GET with a JWT' cpu
-	figure_row 'GET: instructions of the program itself' 'counted JWT' 'own instructions'
-	figure_row 'MiB of memory for 250,000 tokens' 'many JWTs' 'a quarter'
-	figure_row '... for a million' 'many JWTs' 'all tokens'
-	figure_row 'flood: p99 of the others, ms' 'beside a flood' p99
-	figure_row '... their requests a second' 'beside a flood' rate
-	figure_row '... % of the flood that gets 429' 'beside a flood' refused
+	stat_row 'GET: processor time, us' 'GET with a JWT' cpu
+	stat_row 'GET: instructions of the program itself' 'counted JWT' 'own instructions'
+	stat_row 'MiB of memory for 250,000 tokens' 'many JWTs' 'a quarter'
+	stat_row '... for a million' 'many JWTs' 'all tokens'
+	stat_row 'flood: p99 of the others, ms' 'beside a flood' p99
+	stat_row '... their requests a second' 'beside a flood' rate
+	stat_row '... % of the flood that gets 429' 'beside a flood' refused
 }

@@ -83,10 +83,10 @@ print_web() {
 		One thread runs all pages, and its speed limits how soon they are live.
 	END
 	begin_table ms "${shown[@]}"
-	figure_row 'a page load: processor time of the server' 'page load' 'cpu ms'
-	figure_row '... until the page is live' 'page load' live
-	figure_row '1,000 returns: processor time of the server' returns 'cpu ms'
-	figure_row '... until the first page is live' returns first
-	figure_row '... until the median page is live' returns median
-	figure_row '... until all are live' returns last
+	stat_row 'a page load: processor time of the server' 'page load' 'cpu ms'
+	stat_row '... until the page is live' 'page load' live
+	stat_row '1,000 returns: processor time of the server' returns 'cpu ms'
+	stat_row '... until the first page is live' returns first
+	stat_row '... until the median page is live' returns median
+	stat_row '... until all are live' returns last
 }

@@ -48,9 +48,9 @@ refused '8p' 'were added'
 
 # ---- The advice, and a state before the damage ----
 refused 5d 'are missing'
-advice=$(sed -n 's/.*to get it, restore //p' err)
+hint=$(sed -n 's/.*to get it, restore //p' err)
 # shellcheck disable=SC2086 # the words of the advice
-restores 'a b' $advice
+restores 'a b' $hint
 
 # ---- The intent record of an append that has ended excuses no later damage ----
 : >"$file.append-$(head -n 3 intact | wc -c)"

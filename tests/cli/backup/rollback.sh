@@ -56,13 +56,15 @@ cp -R data snapshot
 put lost 3
 saves 1
 mkdir script
-check "backup.sh begins" sh "$top/examples/backup/backup.sh" begin script "$server_url"
-check "backup.sh adds" sh "$top/examples/backup/backup.sh" add script "$server_url"
+check "backup.sh makes a full backup" \
+	sh "$top/examples/backup/backup.sh" begin script "$server_url"
+check "backup.sh adds an increment" \
+	sh "$top/examples/backup/backup.sh" add script "$server_url"
 mkdir bucket
 sed -n '$s/.*"store":\([0-9]*\).*/\1/p' script/*.jsonl >store
 echo 0 >seq
-check "archive.sh begins" archive
-check "archive.sh adds" archive
+check "archive.sh makes a full backup" archive
+check "archive.sh adds an increment" archive
 resume=$(tail -n 1 script/*.jsonl |
 	sed 's/{"seq":\([0-9]*\),.*"timeline":\([0-9]*\),.*/after=\1\&timeline=\2/')
 roll_back

@@ -129,12 +129,12 @@ done
 stop_server TERM
 
 stage="the export of a shard"
-places='{"p/":{"state":"away","at":"http://127.0.0.1:1"}}'
+placement_map='{"p/":{"state":"away","at":"http://127.0.0.1:1"}}'
 printf '{"cmd":"Set","key":"aryavarth:places","value":"%s"}\n' \
-	"$(printf %s "$places" | sed 's/"/\\"/g')" | cat exported - >shard
+	"$(printf %s "$placement_map" | sed 's/"/\\"/g')" | cat exported - >shard
 serve --dir of_shard
 expect 0 import --server "$server_url" shard
-curl -qsSf -X PUT -d "$places" "$server_url/places"
+curl -qsSf -X PUT -d "$placement_map" "$server_url/places"
 ask 410 "$server_url/changes?undo=1h&prefix=a"
 ask 410 "$server_url/keys/a?at=1h"
 ask 200 "$server_url/keys/a?at=0s"

@@ -13,7 +13,7 @@
 # Only the wall clock is set. A file says how, and is read at each look at the clock.
 make_preload_wrapper wrong_clock
 
-# set_clock N SECONDS: the clock of machine N is ahead by so much.
+# set_clock N SECONDS: the clock of node N is ahead by so much.
 set_clock() {
 	printf '%+d\n' "$2" >"$work/clock$1.new"
 	mv "$work/clock$1.new" "$work/clock$1"
@@ -44,26 +44,26 @@ has_another_leader() {
 	find_leader && [ "$leader" -ne "$wrong" ]
 }
 
-# The first machine begins the cluster. Its clock is wrong from the start.
+# The first node begins the cluster. Its clock is wrong from the start.
 wrong=1
 set_clock 1 18000
 for number in 1 2 3; do
 	begin $number
 done
 check "node 1 is ready" wait_for answers '^ok$' "$url_1/readyz"
-# On a busy machine it may lead for a moment, until it has heard the clocks of both others.
+# On a busy host it may lead for a moment, until it has heard the clocks of both others.
 check "the skewed node is not the leader" wait_for has_another_leader
 set_clock 1 0
 is_silent() {
 	[ "$(command curl -s "$1/readyz")" = ok ]
 }
 # A node judges its own clock by what it has last heard of the others.
-await_agreement() {
+await_no_skew() {
 	for url in "$url_1" "$url_2" "$url_3"; do
 		check "$url reports no clock any more" wait_for is_silent "$url"
 	done
 }
-await_agreement
+await_no_skew
 find_roles
 check "a lock is acquired" ask_retrying 201 -X PUT -d me "$lead_url/keys/lock?ttl=3600"
 
@@ -103,7 +103,7 @@ check "the lock has not expired" ask_retrying 200 "$lead_url/keys/lock"
 
 # That clock is corrected, and then the next leader's clock is skewed.
 set_clock "$wrong" 0
-await_agreement
+await_no_skew
 find_roles
 wrong=$leader
 set_wrong

@@ -21,7 +21,7 @@ same_everywhere() {
 	done
 }
 
-# All machines know who wrote, whichever of them was asked.
+# All nodes know who wrote, whichever of them was asked.
 check "a write with a token succeeds" \
 	ask_retrying 201 -H "Authorization: Bearer $(cat "$work/alice")" -X PUT -d x \
 	"$follow_url/keys/named"
@@ -63,7 +63,7 @@ live=$(live_bytes)
 has_grown() {
 	[ "$(live_bytes)" -gt "$live" ]
 }
-# With the next write, all machines hear that the client has gone. Its own line may be longer by
+# With the next write, all nodes hear that the client has gone. Its own line may be longer by
 # some digits.
 is_as_before() {
 	ask_retrying 204 -X PUT -d "$(date +%N)" "$follow_url/keys/next" &&
@@ -106,7 +106,7 @@ check "the delete reports 60 keys" has body '{"deleted":60}'
 check "another follower counts the prefix" ask_retrying 200 "$follow_url/keys?prefix=many/&count"
 check "the prefix is empty" has body '{"count":0}'
 
-# Each machine compacts its own logs, and knows when it has done that.
+# Each node compacts its own logs, and knows when it has done that.
 catch_up
 for url in "$url_1" "$url_2" "$url_3"; do
 	check "a full compaction gets 200" ask_retrying 200 -X POST "$url/compact?full"

@@ -9,10 +9,10 @@
 # shellcheck source=tests/lib/cluster.sh
 . "$(dirname "$0")/../../lib/cluster.sh"
 
-# lists_equal N...: these machines have the keys and ETags of $work/list.
+# lists_equal N...: these nodes have the keys and ETags of $work/list.
 lists_equal() {
-	for machine in "$@"; do
-		ask_retrying 200 "$(url_of "$machine")/keys?limit=1000" &&
+	for node in "$@"; do
+		ask_retrying 200 "$(url_of "$node")/keys?limit=1000" &&
 			cmp "$work/body" "$work/list" ||
 			return 1
 	done
@@ -120,8 +120,8 @@ left=$((3 - leader))
 check "both survivors are ready" wait_for are_ready "$left" 3
 check "both survivors list all keys" lists_equal "$left" 3
 check "the survivors accept a write" ask_retrying 204 -X PUT -d 9 "$url_3/keys/d"
-for machine in "$left" 3; do
-	stop TERM "$machine"
+for node in "$left" 3; do
+	stop TERM "$node"
 done
 
 # Another process locks the store and delays the install until all peers are dead. The follower must
@@ -160,7 +160,7 @@ stop KILL "$other"
 end_process TERM "$holder" 143
 expect 0 cluster recover "$work/store$follower"
 
-# Somebody forgot to stop that machine, and the others come back.
+# Somebody forgot to stop that node, and the others come back.
 start_node "$leader"
 start_node "$other"
 check "the follower logs that its store has a new cluster" \

@@ -38,7 +38,7 @@ expect 1 cluster --check --server "$lead_url"
 check "a write gets 500 and does not hang" \
 	ask_retrying 500 -m 30 -X PUT --data-binary 2 "$lead_url/keys/two"
 check "the problem is outcome-unknown" grep -q outcome-unknown "$work/body"
-check "a machine says that its disk is full" grep -q event=disk_full "$work/log$follower"
+check "a node says that its disk is full" grep -q event=disk_full "$work/log$follower"
 check "the leader is not ready without a quorum" \
 	wait_for not_ready "$lead_url" 'no quorum acknowledges writes'
 check "the full follower is not ready" wait_for not_ready "$follow_url" "this node's disk is full"
@@ -49,7 +49,7 @@ check "reads still work" ask_retrying 200 "$lead_url/keys/one?consistency=stale"
 rm "$work/store$follower/filler" "$work/store$other/filler"
 check "the write is stored when there is space" wait_for has_value "$leader" two 2
 check "a new write succeeds" ask_retrying 201 -X PUT --data-binary 3 "$lead_url/keys/three"
-check "the machine says that it has space" \
+check "the node says that it has space" \
 	wait_for grep -q event=disk_has_room "$work/log$follower"
 
 check "the leader is ready" wait_for are_ready "$leader"
@@ -57,7 +57,7 @@ check "the follower is ready" wait_for are_ready "$follower"
 
 # Only the leader's disk is full.
 fill_disk "$work/store$leader/filler"
-# A machine looks at its space some times a second, and until then a short value may find room.
+# A node looks at its space some times a second, and until then a short value may find room.
 check "the full leader is not ready" wait_for not_ready "$lead_url" 'disk is full'
 check "a write gets 507" ask_retrying 507 -X PUT --data-binary 4 "$follow_url/keys/four"
 check "a follower names the leader's full disk" \
@@ -78,7 +78,7 @@ check "the former leader catches up" wait_for has_value "$leader" five 5
 await_health
 find_roles
 
-# One key is written again and again. Compactions must make room for it, on all machines.
+# One key is written again and again. Compactions must make room for it, on all nodes.
 head -c 1000000 /dev/zero | tr '\\0' x >"$work/value"
 put() {
 	curl -s -f -m 30 -T "$work/value" "$lead_url/keys/large"

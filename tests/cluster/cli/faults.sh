@@ -15,7 +15,7 @@ strace -o /dev/null true 2>/dev/null || { echo "skipped: no tracing here"; exit 
 # A leak checker traces too, and two tracers are one too many.
 export LSAN_OPTIONS=detect_leaks=0
 
-# inject N ARGUMENT...: calls of machine N fail from now on, as the arguments say.
+# inject N ARGUMENT...: calls of node N fail from now on, as the arguments say.
 inject() {
 	pid=$(pid_of "$1")
 	shift
@@ -30,7 +30,7 @@ end_injection() {
 	wait "$tracer" || :
 }
 
-# ends N: machine N says why, and ends by itself with the status of a store that fails.
+# ends N: node N says why, and ends by itself with the status of a store that fails.
 ends() {
 	wait_for grep -q 'event=cluster_failed.*Input/output error' "$work/log$1" || return 1
 	await_node_exit "$1" 3
@@ -86,7 +86,7 @@ check "the former leader catches up after a restart" wait_for has_value "$failin
 waits_again() {
 	[ "$(count 'event=waiting.*No space left' "$work/log$failing")" -gt "$waits" ]
 }
-# lack_space ROLE: $failing is the machine with that role, which waits for space now.
+# lack_space ROLE: $failing is the node with that role, which waits for space now.
 lack_space() {
 	find_roles
 	eval "failing=\$$1"
@@ -140,11 +140,11 @@ echo 'anyone admin -' >"$work/tokens"
 check "the node resumes with a valid token file" wait_for has_value "$failing" two 7
 check "the probe port reports ready" wait_for ask 200 "http://$host:7270/readyz"
 
-# There is no space for a vote, and without it no machine can lead.
+# There is no space for a vote, and without it no node can lead.
 find_roles
 inject "$follower" -P TERM.tmp -e trace=openat -e inject=openat:error=ENOSPC
 stop KILL "$leader"
-check "the machine says why it cannot vote" \
+check "the node says why it cannot vote" \
 	wait_for grep -q 'event=cluster_failed.*No space left' "$work/log$follower"
 end_injection
 check "a leader is elected once the vote can be stored" \

@@ -15,7 +15,7 @@ fill() {
 		wait_for "$aryavarth" import --server "$url_1" "$work/lines"
 }
 
-# has_all N COUNT: machine N has that many keys, with their values.
+# has_all N COUNT: node N has that many keys, with their values.
 has_all() {
 	"$aryavarth" export --server "$(url_of "$1")" 2>/dev/null |
 		sed -n 's/.*"key":"key\([0-9]*\)".*"value":"\([0-9]*\)".*/\1 \2/p' |
@@ -25,7 +25,7 @@ has_all() {
 start_all
 fill 1 2000
 
-# One machine is damaged, and the others go on.
+# One node is damaged, and the others go on.
 check "node 3 has all keys before the damage" wait_for has_all 3 2000
 stop TERM 3
 corrupt_record 3 '"key":"key700"'
@@ -36,7 +36,7 @@ check "node 3 logs the damage" wait_for grep -q 'event=store_damaged.*offset' "$
 check "node 3 has all keys again" wait_for has_all 3 2100
 check "node 3 has installed a snapshot" grep -q event=store_copied "$work/log3"
 
-# A machine that serves reads a damaged line.
+# A node that serves reads a damaged line.
 copies=$(count event=store_copied "$work/log2")
 has_copied() {
 	[ "$(count event=store_copied "$work/log2")" -gt "$copies" ]
@@ -47,7 +47,7 @@ check "a read of the damaged record gets record-corrupt" grep -q record-corrupt 
 check "node 2 installs a snapshot" wait_for has_copied
 check "node 2 has all keys again" wait_for has_all 2 2100
 
-# Two machines are damaged in different places. The third one lacks the last records: without these
+# Two nodes are damaged at different offsets. The third lacks the last records: without these
 # two, nobody has them.
 stop KILL 3
 fill 2101 2200
@@ -77,8 +77,8 @@ expect 1 salvage "$work/store1" "$work/saved"
 expect 0 get --dir "$work/saved" key1600
 rm -r "$work/saved"
 start_all
-for machine in 1 2 3; do
-	check "node $machine is repaired once all nodes run" wait_for has_all $machine 2200
+for node in 1 2 3; do
+	check "node $node is repaired once all nodes run" wait_for has_all $node 2200
 done
 
 # The tail of the log is damaged.
@@ -90,7 +90,7 @@ check "node 2 rejoins with all keys" wait_for has_all 2 2200
 fill 2201 2300
 check "node 2 replicates new writes" wait_for has_all 2 2300
 
-# The others are gone, so nobody can heal this machine.
+# The others are gone, so nobody can heal this node.
 stop TERM 1
 stop TERM 2
 stop TERM 3

@@ -8,7 +8,7 @@
 # shellcheck source=tests/lib/cluster.sh
 . "$(dirname "$0")/../../lib/cluster.sh"
 
-# has_stale_value KEY: machine 3 has its value.
+# has_stale_value KEY: node 3 has its value.
 has_stale_value() {
 	curl -s "$url_3/keys/$1?consistency=stale" | grep -q "^$1 "
 }

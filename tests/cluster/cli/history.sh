@@ -17,7 +17,7 @@ options="--rotate-bytes 16k --compact-stale-bytes 0 --tombstone-seconds 0"
 start_steady $options
 check "the first value is stored" ask_retrying 201 -X PUT -d 0 "$url_1/keys/first"
 
-# Which machine is asked for what: PUT, DELETE or a compaction.
+# Which node is asked for what: PUT, DELETE or a compaction.
 awk -v seed="$seed" 'BEGIN {
 	srand(seed)
 	for (n = 1; n <= 300; n++) {
@@ -29,9 +29,9 @@ awk -v seed="$seed" 'BEGIN {
 # The revisions and values of all writes.
 n=0
 : >"$work/written"
-while read -r what machine key; do
+while read -r what node key; do
 	n=$((n + 1))
-	url=$(url_of "$machine")
+	url=$(url_of "$node")
 	case $what in
 	PUT)
 		value=$(printf "%0$((n % 90 + 10))d" $n)
@@ -42,45 +42,45 @@ while read -r what machine key; do
 	DELETE) command curl -s -o /dev/null -X DELETE "$url/keys/$key" ;;
 	POST)
 		catch_up
-		for machine in 1 2 3; do
+		for node in 1 2 3; do
 			check "compaction $n succeeds" ask_retrying 200 -X POST \
-				"$(url_of "$machine")/compact"
+				"$(url_of "$node")/compact"
 		done
 		;;
 	esac
 done <"$work/plan"
 check "most writes have succeeded" [ "$(wc -l <"$work/written")" -gt 150 ]
 
-# known N: the values that machine N knows, as in $work/written.
+# known N: the values that node N knows, as in $work/written.
 known() {
 	cat "$work/store$1"/logs/*.log "$work/store$1"/history/*.log |
 		grep '"cmd":"Set".*"key":"k' |
 		sed 's/^{"seq":\([0-9]*\),.*"value":"\([0-9]*\)".*/\1 \2/' | sort -nu
 }
 sort -n "$work/written" >"$work/wanted"
-for machine in 1 2 3; do
+for node in 1 2 3; do
 	has_all() {
-		known $machine >"$work/known" && cmp -s "$work/known" "$work/wanted"
+		known $node >"$work/known" && cmp -s "$work/known" "$work/wanted"
 	}
-	check "machine $machine has all values" wait_for has_all
-	check "node $machine has an archive" ls "$work/store$machine/history/"*.log >"$work/files"
+	check "node $node has all values" wait_for has_all
+	check "node $node has an archive" ls "$work/store$node/history/"*.log >"$work/files"
 done
 
-# The others forget what machine 3 lacks, so it copies the store.
+# The others forget what node 3 lacks, so it copies the store.
 stop TERM 3
 : >"$work/store3/history/1-00000000.log"
-for machine in 1 2; do
+for node in 1 2; do
 	for value in 1 2 3; do
 		check "the key is overwritten" \
-			ask_retrying 204 -X PUT -d $value "$(url_of $machine)/keys/first"
+			ask_retrying 204 -X PUT -d $value "$(url_of $node)/keys/first"
 	done
-	check "node $machine compacts fully" \
-		ask_retrying 200 -X POST "$(url_of $machine)/compact?full"
+	check "node $node compacts fully" \
+		ask_retrying 200 -X POST "$(url_of $node)/compact?full"
 done
 check "a write follows the compactions" ask_retrying 204 -X PUT -d 4 "$url_1/keys/first"
 # shellcheck disable=SC2086 # these are words
 start_node 3 $options
-check "machine 3 copies the store" wait_for grep -q event=store_copied "$work/log3"
+check "node 3 copies the store" wait_for grep -q event=store_copied "$work/log3"
 check "the install removes the old archive" [ -z "$(ls "$work/store3/history")" ]
 says_since() {
 	ask_retrying 200 "$url_3/stats" && grep -q '"history_since":"20' "$work/body"

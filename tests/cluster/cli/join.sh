@@ -27,13 +27,13 @@ backup=$(tail -n 1 "$work/out" |
 	jq -r '"after=\(.seq)&store=\(.store)&timeline=\(.timeline)"')
 start_node 3
 check "the cluster starts with the data of node 3" wait_for has_value 1 own 1
-for machine in 1 2 3; do
-	check "node $machine continues the backup of node 3" ask_retrying 200 \
-		"$(url_of "$machine")/changes?$backup"
+for node in 1 2 3; do
+	check "node $node continues the backup of node 3" ask_retrying 200 \
+		"$(url_of "$node")/changes?$backup"
 done
-for machine in 1 2 3; do
-	stop KILL "$machine"
-	rm -r "$work/store$machine"
+for node in 1 2 3; do
+	stop KILL "$node"
+	rm -r "$work/store$node"
 done
 
 start_node 1

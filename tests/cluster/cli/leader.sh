@@ -17,7 +17,7 @@ while [ ! -e "$work/enough" ]; do
 done >"$work/statuses" &
 writer=$!
 
-# lets N URL: machine N leads when the command is done.
+# lets N URL: node N is the leader when the command is done.
 lets() {
 	expect 0 cluster lead "$host:707$1" --server "$2" --timeout-ms 20000
 	check "node $1 is the leader" has out "^$host:707$1 *leader "

@@ -54,7 +54,7 @@ expect 0 cluster --server "$url_1"
 assert_stderr 'no leader'
 check "the table shows the missing node" has out "^$host:7073 .* no\$"
 
-one_leads() {
+has_one_leader() {
 	"$aryavarth" cluster --server "$1" >"$work/out" &&
 		[ "$(count ' leader ' "$work/out")" -eq 1 ]
 }
@@ -70,7 +70,7 @@ for url in "$url_1" "$url_2" "$url_3"; do
 		check "$other serves the change feed" answers 200 "$other/changes"
 		check "the feed has the write at once" has body "\"key\":\"$url\""
 	done
-	check "$url reports one leader" wait_for one_leads "$url"
+	check "$url reports one leader" wait_for has_one_leader "$url"
 	check "the table marks one node as self" [ "$(count ' self$' "$work/out")" -eq 1 ]
 done
 
@@ -126,12 +126,12 @@ for _ in 1 2 3 4 5 6 7 8 9 10; do
 	done
 done
 wait "$writer"
-has_figures() {
+has_cluster_metrics() {
 	answers 200 "$url_3/metrics" && has body '^aryavarth_cluster_has_leader 1$' \
 		'^aryavarth_cluster_peers_connected 2$' \
 		'^aryavarth_cluster_leader_changes_total [1-9]' >"$work/said"
 }
-check "the metrics describe the cluster" wait_for has_figures
+check "the metrics describe the cluster" wait_for has_cluster_metrics
 
 # Two nodes freeze. The third can serve only stale reads.
 # shellcheck disable=SC2154 # start has set them

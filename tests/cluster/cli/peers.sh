@@ -20,7 +20,7 @@ launch_node() {
 # says NAME TEXT: node NAME logs TEXT.
 says() {
 	wait_for grep -q -e "$2" "$work/$1.log" || {
-		fail "machine $1 does not say '$2':"
+		fail "node $1 does not say '$2':"
 		cat "$work/$1.log"
 	}
 }
@@ -38,7 +38,7 @@ expect 0 set --dir "$work/b" key b
 launch_node a "$a,$b" "$a"
 launch_node b "$a,$b" "$b"
 wait_for grep -q "both $a and $b have data" "$work/a.log" "$work/b.log" ||
-	fail "no machine says that both have data"
+	fail "no node says that both have data"
 end_children TERM
 
 # A missing peer, and a peer with different --peers.
@@ -47,7 +47,7 @@ launch_node a "$a,$b" "$a"
 says a "waiting_for_machine address=$b"
 launch_node b "$b,$a" "$b"
 wait_for grep -q 'was started with another list' "$work/a.log" "$work/b.log" ||
-	fail "no machine says that the lists differ"
+	fail "no node says that the lists differ"
 end_children TERM
 
 launch_node a "$a,$b" "$a"
@@ -56,7 +56,7 @@ says a 'event=leader'
 says b 'event=leader'
 end_children TERM
 
-# After the first start the cluster itself knows its machines. But a machine keeps its address.
+# After the first start the cluster itself knows its nodes. But a node keeps its address.
 launch_node a "$a,$c" "$a"
 launch_node b "$a,$b" "$b"
 says a 'event=leader'

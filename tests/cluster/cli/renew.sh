@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: all machines of a cluster can be replaced, one after the other, while clients write. In
+# Promise: all nodes of a cluster can be replaced, one after the other, while clients write. In
 # the end none of the first ones is left, and no key is missing.
 # Tier: tsan
 # shellcheck source=tests/lib/shell.sh
@@ -15,7 +15,7 @@ start_all
 seq 2000 | sed 's/.*/{"cmd":"Set","key":"old&","value":"&"}/' >"$work/lines"
 expect 0 import --server "$url_1" "$work/lines"
 
-# write URL...: writes one key after the other, whichever of these machines takes it, until
+# write URL...: writes one key after the other, whichever of these nodes takes it, until
 # $work/done is there. $work/written has those that were acknowledged.
 write() {
 	number=0
@@ -50,10 +50,10 @@ done
 touch "$work/done"
 wait "$writer"
 check "clients could write" [ -s "$work/written" ]
-for machine in 4 5 6; do
-	expect 0 list --server "$(url_of $machine)"
+for node in 4 5 6; do
+	expect 0 list --server "$(url_of $node)"
 	sort "$work/out" >"$work/keys"
 	{ seq 2000 | sed 's/^/old/'; cat "$work/written"; } | sort >"$work/expected"
-	check "machine $machine has all keys" [ -z "$(comm -13 "$work/keys" "$work/expected")" ]
+	check "node $node has all keys" [ -z "$(comm -13 "$work/keys" "$work/expected")" ]
 done
 finish

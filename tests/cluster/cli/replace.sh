@@ -14,7 +14,7 @@ url_7=
 start_steady
 check "a value is stored" ask_retrying 201 -X PUT -d 1 "$url_2/keys/old"
 
-# is_role N ROLE: member N has it, as machine 1 knows.
+# is_role N ROLE: member N has it, as node 1 knows.
 is_role() {
 	"$aryavarth" cluster --server "$url_1" >"$work/table" 2>/dev/null &&
 		grep -q "^$host:707$1 *$2 " "$work/table"
@@ -36,7 +36,7 @@ start_node 2 --wait-lock 60s
 check "the new process waits for the old one" wait "$stopper"
 check "the new process has the data" wait_for ask_retrying 200 "$url_2/keys/old"
 
-# hold N: the store of machine N cannot be opened until $holder has ended.
+# hold N: the store of node N cannot be opened until $holder has ended.
 hold() {
 	(flock 9 && exec tail -f /dev/null) 9>>"$work/store$1/LOCK" &
 	holder=$!

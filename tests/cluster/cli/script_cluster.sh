@@ -84,7 +84,7 @@ check "the script prints the console's URL" \
 	grep -q "http://127.0.0.1:$port/browse#key=clock/now" "$work/serve"
 stop_script 3
 
-# On a busy machine, an election may come in between.
+# On a busy host, an election may come in between.
 write_and_read() {
 	paste_line 'write on one'
 	paste_line 'read on all'
@@ -93,7 +93,7 @@ write_and_read() {
 
 if has_cluster_support; then
 	start_script
-	check "the machines are ready" wait_for command curl -qsf --fail-early \
+	check "the nodes are ready" wait_for command curl -qsf --fail-early \
 		"http://127.0.0.1:[$port-$((port + 2))]/readyz"
 	check "all three have the value" wait_for write_and_read
 	stop_script 3

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: a machine whose disk is slow answers its own clients while others write all the time,
+# Promise: a node whose disk is slow answers its own clients while others write all the time,
 # also if it has just lost the leader and found it again.
 # Tier: tsan
 

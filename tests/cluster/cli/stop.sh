@@ -23,7 +23,7 @@ put() {
 		wait_for curl -s -f -X PUT --data-binary "$1" "$lead_url/keys/last"
 }
 
-# has_last N VALUE: that is what the directory of machine N has, and nothing is left out.
+# has_last N VALUE: that is what the directory of node N has, and nothing is left out.
 has_last() {
 	expect 0 get last --dir "$work/store$1"
 	assert_stdout "$2"
@@ -59,7 +59,7 @@ done
 start_slowly
 leaves_out() {
 	put before
-	# A read makes the machine ask what is committed.
+	# A read makes the node ask what is committed.
 	check "the follower has the previous write" \
 		ask_retrying 200 "$(url_of "$follower")/keys/last"
 	put after
