@@ -162,6 +162,14 @@ wanted+=('tests/cli/forgotten.sh nothing runs it' 'tests/cluster/behind nothing 
 	'tests/cli/negated.sh cannot fail a test' 'tests/unit/base/bare_test.c has no tier'
 	'tests/unit/base/misnamed_tests.c nothing runs it')
 
+# The variables get their sigil here, or tidy would find them in this file.
+sigil=$
+write_script tests/cli/words.sh 'count_machines() { :; }' 'patience=1' \
+	"echo ${sigil}fine ${sigil}old_place ${sigil}{#PIECES[@]}"
+write_script tests/cluster/words 'errand=1'
+wanted+=('tests/cli/words.sh '{count_machines,patience,old_place,PIECES}' has the retired word'
+	'tests/cluster/words errand has the retired word errand; say transfer')
+
 mkdir clients
 printf '%s\n' 'def long():' '    '{1..600} >clients/long.py
 wanted+=('clients/long.py function of more than 70' 'clients/long.py file of more than 600')
@@ -173,7 +181,7 @@ write_script tests/cli/listed.sh '# Tier: plain' 'python3 tests/cli/first_test.p
 	'! grep -q a file || fail' 'lacks() {' '	! grep -q a file' '}'
 write_script tests/cli/first_test.py 'import second_test'
 write_script tests/cli/second_test.py
-write_script tests/cluster/long
+write_script tests/cluster/long 'replace=machine' 'aryavarth places' "# ${sigil}place"
 write_script script/soak '"$root/tests/cluster/long"'
 printf '%s\n' 'int f(struct x *x)' '{' '	return x->read(x->open(1));' '}' >>src/base/room.c
 echo 'const char *replace = "machine"; /* a place */' >>src/base/room.c
