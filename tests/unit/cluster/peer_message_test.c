@@ -255,7 +255,7 @@ TEST(truncated_or_oversized_timeline_list_from_a_peer_is_refused)
 	assert_int_equal(cluster->divergence.received[PEER].timelines.count, MOST);
 }
 
-TEST(timeline_list_is_stored_per_peer_even_if_its_term_is_lower)
+TEST(peer_timelines_are_stored_even_if_another_peer_sent_a_higher_term)
 {
 	assert_true(accepts_timelines(PEER, 3, 1, 1));
 	assert_true(accepts_timelines(PEER + 1, 2, 1, 1));

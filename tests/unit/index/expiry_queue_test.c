@@ -410,7 +410,7 @@ TEST(key_with_a_ttl_has_at_most_80_bytes_of_overhead)
 }
 
 /* Sessions with long names: each is renewed, expires, and is followed by one with another name. */
-TEST(overwrites_and_new_keys_reuse_the_memory_of_expired_keys)
+TEST(memory_stays_bounded_over_rounds_of_ttl_overwrites_and_expiry)
 {
 	const uint64_t all = 50000 / one_in();
 	struct ary_expired expired;

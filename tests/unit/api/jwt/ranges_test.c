@@ -61,7 +61,7 @@ TEST(prefixes_of_consecutive_claim_values_are_shortened_to_an_index_range)
 	expect(",w=10/x,w=9/y,r=a/y", false, ",w=10/x,w=9/y,r=a/y", NULL);
 }
 
-TEST(shortening_reorders_prefixes_only_if_the_list_is_unordered)
+TEST(prefixes_are_reordered_to_form_claim_ranges_only_if_order_is_irrelevant)
 {
 	static const char list[] = ",w=10/x,w=10/y,w=9/x,w=9/y";
 

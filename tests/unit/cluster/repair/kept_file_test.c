@@ -246,7 +246,7 @@ TEST(kept_revision_jump_is_appended_to_the_copy)
 		   SET(5000000001));
 }
 
-TEST(revision_jump_already_in_the_copy_is_not_repeated)
+TEST(repair_does_not_duplicate_a_revision_jump_in_the_log_copied_from_a_peer)
 {
 	put_node_with_jump();
 	assert_int_equal(keep(5000000000), 4);

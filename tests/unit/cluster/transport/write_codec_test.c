@@ -275,7 +275,7 @@ TEST(shard_move_writes_round_trip_with_a_distinct_opcode)
 }
 
 /* Nodes with an earlier version do not say who wrote. */
-TEST(truncated_write_is_refused)
+TEST(truncated_write_is_refused_unless_it_only_lacks_the_writer_field)
 {
 	static struct made made;
 	struct ary_buf text = {0};
