@@ -5,14 +5,13 @@ function finding(line, what) {
 	print FILENAME ":" line ": " what
 }
 
-function columns(text,   width, i, c) {
+function columns(text,   width, tab) {
 	gsub(/[\200-\277]/, "", text)
-	width = 0
-	for (i = 1; i <= length(text); i++) {
-		c = substr(text, i, 1)
-		width += c == "\t" ? 8 - width % 8 : 1
+	for (width = 0; (tab = index(text, "\t")) > 0; text = substr(text, tab + 1)) {
+		width += tab - 1
+		width += 8 - width % 8
 	}
-	return width
+	return width + length(text)
 }
 
 FNR <= 2 && /SPDX-License-Identifier: MIT/ { licensed = 1 }

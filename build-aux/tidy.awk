@@ -8,16 +8,13 @@ function finding(line, what) {
 	print path ":" line ": " what
 }
 
-function columns(text,   width, i, c) {
+function columns(text,   width, tab) {
 	gsub(/[\200-\277]/, "", text)
-	if (length(text) <= 12)
-		return 0
-	width = 0
-	for (i = 1; i <= length(text); i++) {
-		c = substr(text, i, 1)
-		width += c == "\t" ? 8 - width % 8 : 1
+	for (width = 0; (tab = index(text, "\t")) > 0; text = substr(text, tab + 1)) {
+		width += tab - 1
+		width += 8 - width % 8
 	}
-	return width
+	return width + length(text)
 }
 
 function retire(   i) {
@@ -197,7 +194,7 @@ function code_of(text,   out, c, two, quote) {
 # Names before a parenthesis, but for members: `file->read(` is a call of ours.
 function look_at_calls(code,   name, before) {
 	before = ""
-	while (match(code, /[A-Za-z_][A-Za-z0-9_]*[ \t]*\(/)) {
+	while (index(code, "(") && match(code, /[A-Za-z_][A-Za-z0-9_]*[ \t]*\(/)) {
 		name = substr(code, RSTART, RLENGTH - 1)
 		sub(/[ \t]+$/, "", name)
 		before = before substr(code, 1, RSTART - 1)
@@ -250,7 +247,7 @@ function look_at_main() {
 # name it in their code, and `told` where a comment first names something.
 
 function note_names(text, code,   name) {
-	while (match(text, /[A-Za-z0-9_]*ary_[a-z0-9_]*[*(]?/)) {
+	while (index(text, "ary_") && match(text, /[A-Za-z0-9_]*ary_[a-z0-9_]*[*(]?/)) {
 		name = substr(text, RSTART, RLENGTH)
 		text = substr(text, RSTART + RLENGTH)
 		if (name !~ /^ary_.*[a-z0-9][(]?$/)
