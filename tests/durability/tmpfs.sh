@@ -122,8 +122,10 @@ for n in 1 2 3 4 5 6 7 8; do
 	check "a second PUT extra$n succeeds" stores "extra$n"
 done
 for n in {1..90}; do
-	check "PUT tiny$n succeeds" stores "tiny$n"
+	value_of "tiny$n" >"$have/tiny$n"
 done
+(cd "$have" && command curl -s -m 30 -w '%{http_code}\n' -T 'tiny[1-90]' "$server_url/keys/") >codes
+equals 'the number of tiny values stored' "$(count -x 201 codes)" 90
 fill_disk "$disk/foreign"
 check "nothing is free" [ "$(df --output=avail "$disk" | tail -n 1)" -eq 0 ]
 check "a PUT without a byte free is refused" is_refused refused
@@ -135,14 +137,14 @@ check "the history is dropped" wait_for has_no_history
 fill_disk "$disk/foreign"
 check "nothing is free again" [ "$(df --output=avail "$disk" | tail -n 1)" -eq 0 ]
 refused=0
-for path in "$have"/tiny*; do
-	remove "${path##*/}"
+curl -s -m 30 -o body -w '%{http_code} %{url}\n' -X DELETE "$server_url/keys/tiny[1-90]" >codes
+while read -r code url; do
 	case $code in
-	204) ;;
+	204) rm "$have/${url##*/}" ;;
 	507) refused=$((refused + 1)) ;;
 	*) fail "DELETE without a byte free: $code" ;;
 	esac
-done
+done <codes
 echo "$refused of 90 deletes were refused without a byte free"
 # What the log's last page still holds is room, too, but not for all.
 [ "$(getconf PAGESIZE)" -gt 4096 ] || check "some deletes were refused" [ $refused -gt 0 ]

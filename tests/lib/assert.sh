@@ -31,6 +31,8 @@ ask_options=()
 
 # A user's proxy would not reach our servers.
 unset http_proxy https_proxy all_proxy HTTP_PROXY HTTPS_PROXY ALL_PROXY
+# Prefer the system's Python, as python.sh does. A version manager's shim takes 0.2 s to start.
+[[ ! -x /usr/bin/python3 ]] || hash -p /usr/bin/python3 python3
 
 # Prints FILE:LINE of each call that led here, from the test's own line down to the assertion.
 call_stack() {

@@ -43,10 +43,12 @@ def expect_equal(found, wanted) -> None:
 def wait_for(what: str, find):
     """Returns the first true result of FIND. Fails at once if a thread has failed."""
     end = time.monotonic() + PATIENCE_SECONDS
+    pause_seconds = 0.005
     while not (found := find()):
         check_threads()
         assert time.monotonic() < end, f"waited in vain until {what}"
-        time.sleep(0.005)
+        time.sleep(pause_seconds)
+        pause_seconds = min(1.2 * pause_seconds, 0.05)
     return found
 
 

@@ -35,13 +35,18 @@ launch() {
 	spawn "$1" "$aryavarth" serve --listen "$host:0" --threads 2 "${@:2}"
 }
 
+# Polled at each start of a server, so it starts no process.
+log_has_event() {
+	[[ $(<"$work/$1") = *"event=$2"* ]]
+}
+
 has_logged_or_ended() {
-	grep -q "event=$2" "$work/$1" || ! kill -0 "$3"
+	log_has_event "$1" "$2" || ! kill -0 "$3"
 }
 
 # await_event LOG EVENT PID: waits until the server has logged EVENT. Without that, the test ends.
 await_event() {
-	wait_for has_logged_or_ended "$@" && grep -q "event=$2" "$work/$1" && return
+	wait_for has_logged_or_ended "$@" && log_has_event "$1" "$2" && return
 	fail "no event '$2' in $1:"
 	tail -n 30 "$work/$1" >&2
 	exit 1

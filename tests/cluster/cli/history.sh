@@ -26,21 +26,24 @@ awk -v seed="$seed" 'BEGIN {
 	}
 }' >"$work/plan"
 
-# The revisions and values of all writes.
+# The revisions and values of all writes. One curl sends the requests between two compactions.
 n=0
+requests=()
 : >"$work/written"
 while read -r what node key; do
 	n=$((n + 1))
-	url=$(url_of "$node")
+	url=url_$node
+	request=(--next -s -o /dev/null -X "$what" "${!url}/keys/$key")
 	case $what in
 	PUT)
-		value=$(printf "%0$((n % 90 + 10))d" $n)
-		seq=$(command curl -s -D - -o /dev/null -X PUT -d "$value" "$url/keys/$key" |
-			tr -d '\r"' | sed -n 's/^[Ee][Tt][Aa][Gg]: //p')
-		[ -n "$seq" ] && echo "$seq $value" >>"$work/written"
+		printf -v value "%0$((n % 90 + 10))d" $n
+		requests+=("${request[@]}" -d "$value" -w "%header{etag} $value\n")
 		;;
-	DELETE) command curl -s -o /dev/null -X DELETE "$url/keys/$key" ;;
+	DELETE) requests+=("${request[@]}") ;;
 	POST)
+		command curl --fail-early "${requests[@]:1}" >"$work/etags"
+		sed -n 's/^"\([0-9]*\)"/\1/p' "$work/etags" >>"$work/written"
+		requests=()
 		catch_up
 		for node in 1 2 3; do
 			check "compaction $n succeeds" ask_retrying 200 -X POST \
