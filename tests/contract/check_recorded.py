@@ -7,6 +7,7 @@
 
 Prints what is wrong, each kind of it once, and how much was looked at. Fails when anything is
 wrong, and when nothing was recorded."""
+import itertools
 import multiprocessing
 import os
 import sys
@@ -17,6 +18,8 @@ from release import Release
 
 # Of one operation and status, as many of one kind say the same.
 SHOWN_MAX = 5
+# So many files go to the pool one by one. Most others have one exchange, and go in chunks.
+LARGE_FILES = 200
 
 
 def check_file(description, release, path):
@@ -46,7 +49,9 @@ def check_folder(description, folder):
     findings = {}
     with multiprocessing.get_context("fork").Pool(
             len(os.sched_getaffinity(0)), share_description, (description,)) as pool:
-        for path, (own_counts, own_findings) in zip(paths, pool.imap(check_shared, paths)):
+        results = itertools.chain(pool.imap(check_shared, paths[:LARGE_FILES]),
+                                  pool.imap(check_shared, paths[LARGE_FILES:], chunksize=64))
+        for path, (own_counts, own_findings) in zip(paths, results):
             if own_counts["exchanges"] > 0:
                 tests.add(test_of(path))
             for name, count in own_counts.items():

@@ -24,6 +24,7 @@ x-list                of a header: a list, that may come as several fields
 
 Other tools ignore these fields. So none may permit what the standard fields forbid.
 """
+import functools
 import gzip
 import json
 import re
@@ -35,6 +36,7 @@ import yaml
 
 from schemas import closed, explain
 from streams import complete_lines
+from verdicts import Verdicts
 
 METHODS = ("get", "head", "put", "post", "delete", "options", "patch", "trace")
 
@@ -65,6 +67,8 @@ class Description:
         self.transport = {name.lower() for name in document.get("x-transport-headers", [])}
         self._schemas = self._enforced(document["components"]["schemas"])
         self._validators = {}
+        self._fits = Verdicts(self._schemas).fits
+        self.place = functools.lru_cache(maxsize=4096)(self.place)
         self._verdicts = {}
         self._headers = {}
         self._templates = [
@@ -154,10 +158,11 @@ class Description:
         """Whether the HTTP library answered by itself; then the rest of the answer is its own."""
         known = self.transport | {"content-type"}
         for answer in self.document["x-library-answers"]["answers"]:
+            if exchange.status not in answer["statuses"]:
+                continue
             is_its_body = exchange.body == b"" if exchange.has_no_body() else re.fullmatch(
                 answer["body"].encode(), exchange.body, re.DOTALL)
-            if (exchange.status in answer["statuses"] and is_its_body
-                    and all(name.lower() in known for name, _ in exchange.fields)):
+            if is_its_body and all(name.lower() in known for name, _ in exchange.fields):
                 return True
         return False
 
@@ -189,8 +194,9 @@ class Description:
         seen = set()
         for name, value in exchange.fields:
             low = name.lower()
-            described.update((low, (name, header)) for prefix, header in prefixes
-                             if low.startswith(prefix))
+            for prefix, header in prefixes:
+                if low.startswith(prefix):
+                    described[low] = (name, header)
             is_list = low in described and described[low][1].get("x-list")
             if low in seen and not is_list:
                 findings.append(f"header {name} is there twice")
@@ -331,6 +337,8 @@ class Description:
                     "components": {"schemas": self._schemas}}
             validator = jsonschema.Draft202012Validator(root)
             self._validators[id(schema)] = validator
+        if self._fits(validator.schema, instance):
+            return []
         return [explain(error) for error in validator.iter_errors(instance)]
 
 

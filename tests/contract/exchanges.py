@@ -6,6 +6,8 @@ import re
 
 from streams import CHUNK_SIZE, unchunked
 
+TRACE_BLOCK = re.compile(r"(=> Send|<= Recv) (header|data|SSL data), ([0-9]+)")
+
 
 class Exchange:
     """One request, and the final answer to it. Text is Latin-1, so that any bytes are text."""
@@ -189,7 +191,7 @@ def trace_blocks(path):
     kind, data, size = None, bytearray(), 0
     with open(path, encoding="latin-1") as file:
         for line in file:
-            match = re.match(r"(=> Send|<= Recv) (header|data|SSL data), ([0-9]+)", line)
+            match = TRACE_BLOCK.match(line)
             if match or line.startswith("== "):
                 if kind:
                     yield kind, bytes(data), size

@@ -16,7 +16,7 @@ need_python yaml
 "$python" - "$top/openapi" <<'END'
 import json, sys, yaml
 with open(sys.argv[1] + "/aryavarth.yaml") as one, open(sys.argv[1] + "/aryavarth.json") as other:
-    sys.exit(yaml.safe_load(one) != json.load(other))
+    sys.exit(yaml.load(one, getattr(yaml, "CSafeLoader", yaml.SafeLoader)) != json.load(other))
 END
 
 # A word more in the description, and both are out of date.

@@ -17,6 +17,7 @@ need_python yaml jsonschema
 
 "$python" "$contract/description_test.py"
 "$python" "$contract/release_test.py"
+"$python" "$contract/verdicts_test.py"
 "$python" "$contract/check_recorded.py" "$top/openapi/aryavarth.yaml" \
 	"${EXCHANGES:-$PWD/tests/exchanges}"
 finish
