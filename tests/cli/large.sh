@@ -108,14 +108,20 @@ mv out all.export
 longest=$(awk '/"cmd":"Part"/ && length > n { n = length } END { print n }' all.export)
 check "a part has at least 256 KiB" [ "$longest" -gt 340000 ]
 check "a part has at most 256 KiB" [ "$longest" -lt 360000 ]
-expect 0 import --dir again all.export
+# A sample leaves the largest value to the imports of the logs and into a server, below.
+exported=all.export
+if ((one_in_few > 1)); then
+	exported=some.export
+	"$aryavarth" export --prefix k >$exported
+fi
+expect 0 import --dir again $exported
 for key in 1048577 5242883; do
 	"$aryavarth" get "k$key" >wanted
 	is_stored "k$key" wanted --dir again
 done
-is_stored large value --dir again
+[ $exported != all.export ] || is_stored large value --dir again
 expect 0 export --dir again
-sed 's/"upload":[0-9]*/"upload":N/' all.export >all.wanted
+sed 's/"upload":[0-9]*/"upload":N/' $exported >all.wanted
 sed 's/"upload":[0-9]*/"upload":N/' out | cmp -s - all.wanted || fail "exports differ"
 expect 0 export --prefix k5
 grep -v '"part":1,' out >lacking

@@ -10,6 +10,7 @@ set -euo pipefail
 # shellcheck source=tests/lib/python.sh
 . "$(dirname "$0")/../lib/python.sh"
 need_python unittest
-"$python" "$top/tests/cluster/checker_test.py"
+histories=$((${ARYAVARTH_ONE_IN:-1} > 15 ? 5000 : 20000))
+"$python" "$top/tests/cluster/checker_test.py" $histories
 "$python" "$top/tests/cluster/sums_test.py"
 finish

@@ -21,7 +21,8 @@ for _ in {1..10}; do
 	uploads+=(-T small "$server_url/keys/busy/document")
 done
 # Each round writes a quarter of the volume.
-for round in {1..40}; do
+rounds=$((one_in_few > 1 ? 16 : 40))
+for round in $(seq $rounds); do
 	check "round $round is stored" command curl -qfsS --fail-early "${uploads[@]}"
 	expect 0 set --server "$server_url" quiet "$round"
 done
@@ -31,7 +32,7 @@ serve --dir volume/data
 versions=$(for seq in $(curl -qfsS "$server_url/keys/quiet?history" | jq '.versions[].seq'); do
 	curl -qfsS -w '\n' "$server_url/keys/quiet?at=$seq"
 done)
-check "the quiet key has all versions" test "$versions" = "$(seq 40 -1 1)"
+check "the quiet key has all versions" test "$versions" = "$(seq $rounds -1 1)"
 check "the archive has nothing else" fails grep -q 'busy/\|"Part"' volume/data/history/*.log
 stop_server TERM
 

@@ -83,7 +83,8 @@ head -c 1000000 /dev/zero | tr '\\0' x >"$work/value"
 put() {
 	curl -s -f -m 30 -T "$work/value" "$lead_url/keys/large"
 }
-for count in $(seq 100); do
+# Even the sample writes more than a disk holds.
+for count in $(seq $((one_in_few > 1 ? 50 : 100))); do
 	put || wait_for put || { fail "write $count has no room"; break; }
 done
 check "one follower has the value" wait_for has_file "$follower" large value

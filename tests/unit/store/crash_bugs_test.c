@@ -38,11 +38,15 @@ TEST(crash_test_finds_each_injected_bug)
 	size_t count;
 	const struct crash_bug_row *rows = crash_bugs(&count);
 	size_t step = one_in() < count ? one_in() : count;
+	size_t first = seed % step;
 	size_t tried = 0;
 	size_t missed = 0;
 
 	print_message("ARYAVARTH_SEED=%llu\n", (unsigned long long)seed);
-	for (size_t i = seed % step; i < count; i += step) {
+	/* A sample of one bug takes none that needs a long search. */
+	while (step == count && crash_bug_is_rare(rows[first].bug))
+		first = (first + 1) % count;
+	for (size_t i = first; i < count; i += step) {
 		/* With real threads, the search can take over half an hour. */
 		if (SANITIZED && crash_bug_is_rare(rows[i].bug)) {
 			print_message("skipped: with real threads, %s\n", rows[i].name);

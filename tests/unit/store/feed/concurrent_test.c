@@ -16,7 +16,7 @@
 #include "lib/test.h"
 #include "store/feed/feed.h"
 
-enum { READERS = 4, ROUNDS = SANITIZED ? 1500 : 10000, ROUNDS_A_COMPACTION = 30 };
+enum { READERS = 4, ROUNDS = 10000, SAMPLED_ROUNDS = 1500, ROUNDS_A_COMPACTION = 30 };
 
 static struct store_test store;
 static struct history history;
@@ -123,7 +123,9 @@ TEST(watchers_stay_consistent_during_writes_and_compactions)
 						  &readers[i], NULL),
 				 ARY_OK);
 	}
-	for (int round = 0; round < ROUNDS; round++) {
+	int rounds = SANITIZED || one_in_few() > 1 ? SAMPLED_ROUNDS : ROUNDS;
+
+	for (int round = 0; round < rounds; round++) {
 		change_writer_run(&writer, store.store);
 		set_complete(false);
 		if (round % ROUNDS_A_COMPACTION == 0)

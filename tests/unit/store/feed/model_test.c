@@ -352,7 +352,9 @@ EACH(setup, NULL);
 
 static uint64_t wanted_resumptions(void)
 {
-	return number_from("ARYAVARTH_RESUMPTIONS", SANITIZED ? 1000 : 20000);
+	uint64_t plain = one_in_few() > 1 ? 4000 : 20000;
+
+	return number_from("ARYAVARTH_RESUMPTIONS", SANITIZED ? 1000 : plain);
 }
 
 static void run_on(enum ary_feed_path forced)

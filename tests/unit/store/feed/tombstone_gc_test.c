@@ -430,7 +430,7 @@ TEST_WITH(every_tombstone_is_retained_or_covered_by_the_purged_seq, NULL, NULL)
 	uint64_t seed = number_from("ARYAVARTH_SEED", (uint64_t)time(NULL));
 
 	print_message("ARYAVARTH_SEED=%llu\n", (unsigned long long)seed);
-	for (uint64_t i = 0; i < HISTORIES; i++) {
+	for (uint64_t i = 0; i < sample_of(HISTORIES); i++) {
 		struct store_test test;
 		struct history history = {.test = &test, .random = {seed + i}, .wall_ms = NOW_MS};
 		store_test_begin(&test);
