@@ -305,7 +305,7 @@ static enum ary_status decode_object(struct ary_fields *fields, json_t *root, st
 		return decode_rewritten(fields, line, out);
 	if (ary_fields_has(fields, "seq"))
 		return ary_fail(fields->err, ARY_CORRUPT,
-				"the line has a seq but no crc: remove the seq, too");
+				"the line has a seq but no checksum: remove the seq, too");
 	return ary_fields_has(fields, "cmd") ? decode_flat(fields, out)
 					     : decode_tagged(fields, root, out);
 }

@@ -8,7 +8,7 @@
 has_command git || exit 77
 export GIT_CONFIG_GLOBAL=/dev/null GIT_CONFIG_NOSYSTEM=1
 mkdir "$work/origin" "$work/clone"
-tar -C "$top" -c .gitattributes Dockerfile docs openapi script tests/data tests/fuzz |
+tar -C "$top" -c .gitattributes Dockerfile docs examples/backup openapi script tests/{data,fuzz} |
 	tar -C "$work/origin" -x
 cd "$work/origin" || exit 1
 printf 'a\r\nb\r\n' | tee tests/data/crlf tests/fuzz/regression/crlf >tests/fuzz/corpus/crlf

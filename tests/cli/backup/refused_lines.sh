@@ -30,7 +30,7 @@ check "the input has only the Set line" [ "$(wc -l <lacking)" -eq 1 ]
 post lacking 400
 check "the reply names the line" grep -q '"line":1' answer
 expect 3 import --server "$server_url" lacking
-assert_stderr 'lacking, line 1: the parts of its value'
+assert_stderr 'lacking, line 1: the Set precedes some of its Part'
 pipe_in --server "$server_url" <lacking
 curl -sf -o got "$server_url/keys/film"
 check "the server keeps the value" cmp -s film got

@@ -428,12 +428,12 @@ TEST(set_with_missing_parts_fails_unless_a_later_line_replaces_the_key)
 
 	store_test_open(test);
 	store_test_set(test, "k", "old");
-	import_expect_refusal(test, lacking, ARY_CORRUPT, 2, "parts");
+	import_expect_refusal(test, lacking, ARY_CORRUPT, 2, "Part lines");
 	store_test_expect(test, "k", "old");
 	/* Nor does the Mark after a Reset remove it. */
 	snprintf(text, sizeof(text), "{\"cmd\":\"Reset\",\"prefix\":\"\"}\n%s{\"cmd\":\"Mark\"}",
 		 lacking);
-	import_expect_refusal(test, text, ARY_CORRUPT, 3, "parts");
+	import_expect_refusal(test, text, ARY_CORRUPT, 3, "Part lines");
 	store_test_expect(test, "k", "old");
 	snprintf(text, sizeof(text), "%s{\"cmd\":\"Set\",\"key\":\"k\",\"value\":\"new\"}",
 		 lacking);
