@@ -286,67 +286,51 @@ TEST(budget_is_released_after_a_body_timeout)
 	rest_end(rest);
 }
 
-/* Reads what the server sends until it is SIZE bytes. */
-static void read_away(int fd, size_t size)
-{
-	static char dropped[65536];
+/* A response counts with its log record, so three of nearly 1 MiB leave no room for a fourth. */
+enum { DOWNLOADS = 3 };
 
-	while (size > 0) {
-		ssize_t got = recv(fd, dropped, sizeof(dropped), 0);
-
-		assert_true(got > 0);
-		size -= (size_t)got < size ? (size_t)got : size;
-	}
-}
-
-/* More replies than fit into the buffers of sockets, so that one is held; with the line it is read
- * from, that is more than 2 MiB, and there is no room for more than three. */
-static int ask_and_read_nothing(struct rest *rest)
+/* Fills the budget with responses that are not read. A narrow socket cannot take a whole response,
+ * so the server holds each from its first byte on. */
+static void fill_with_replies(struct rest *rest, int fds[DOWNLOADS])
 {
 	static const char ask[] = "GET /keys/big HTTP/1.1\r\nHost: h\r\n\r\n";
-	int fd = wire_open(rest->server->port);
+	char byte;
 
-	assert_true(fd >= 0);
-	for (int i = 0; i < 24; i++)
-		assert_true(wire_send(fd, ask, sizeof(ask) - 1));
-	return fd;
-}
-
-static void fill_with_replies(struct rest *rest, int fds[3])
-{
-	long long end = test_now_ms() + TIMEOUT_MS;
-
-	for (unsigned i = 0; i < 3; i++) {
-		fds[i] = ask_and_read_nothing(rest);
-		while (rest_flight_bytes(rest) < (i + 1) * 2 * MIB) {
-			assert_true(test_now_ms() < end);
-			test_sleep_ms(5);
-		}
+	for (unsigned i = 0; i < DOWNLOADS; i++) {
+		fds[i] = wire_open_narrow(rest->server->port);
+		assert_true(fds[i] >= 0);
+		assert_true(wire_send(fds[i], ask, sizeof(ask) - 1));
+		assert_int_equal(recv(fds[i], &byte, 1, MSG_PEEK), 1);
+		assert_in_range(rest_flight_bytes(rest), (i + 1) * 2 * MIB, FLIGHT_MAX);
 	}
-	rest_expect(rest, "GET", "/keys/big", 503);
+	expect_later(rest, ask);
 }
 
-TEST(budget_is_released_after_a_response_is_read)
+TEST(budget_is_released_after_a_response_is_read_or_reset)
 {
 	struct rest *rest = *state;
 	size_t size = MIB - 1000;
 	char *value = calloc(1, size);
-	int fds[3];
+	int fds[DOWNLOADS];
 
 	assert_non_null(value);
 	rest_expect_put(rest, "/keys/big", value, size, 201);
 	rest_expect(rest, "GET", "/keys/big", 200);
 	fill_with_replies(rest, fds);
-	expect_later(rest, "GET /keys/big HTTP/1.1\r\nHost: h\r\n\r\n");
 	expect_status(rest, "GET /livez HTTP/1.1\r\nHost: h\r\n\r\n", 200);
-	for (int i = 0; i < 3; i++) {
-		read_away(fds[i], size);
-		wire_close(fds[i]);
+	for (int i = 0; i < DOWNLOADS; i++) {
+		struct wire_reply reply;
+
+		assert_int_equal(wire_receive(fds[i], true, WIRE_TIMEOUT_MS, &reply), 200);
+		assert_int_equal(reply.body_size, size);
+		wire_reply_release(&reply);
 	}
 	rest_expect_flight(rest, 0);
+	for (int i = 0; i < DOWNLOADS; i++)
+		wire_close(fds[i]);
 	rest_expect_value(rest, "/keys/big", value, size);
 	fill_with_replies(rest, fds);
-	for (int i = 0; i < 3; i++)
+	for (int i = 0; i < DOWNLOADS; i++)
 		reset(fds[i]);
 	rest_expect_flight(rest, 0);
 	rest_expect_value(rest, "/keys/big", value, size);

@@ -172,35 +172,30 @@ TEST(idle_connection_is_closed)
 	expect_cut_off(fd, NULL);
 }
 
-/* The server can only notice while its own buffers are full, so more is asked for than fits. */
+/* A narrow socket cannot take the response, so the server holds it until the timeout. */
 TEST(unread_response_is_aborted_after_the_timeout)
 {
 	static const char *const options[] = {"--reply-timeout-ms", "3000", "--max-value-bytes",
 					      "4MiB", NULL};
+	static const char ask[] = "GET /keys/big HTTP/1.1\r\nHost: h\r\n\r\n";
 	struct rest *rest = rest_start(options);
 	size_t size = 4 * 1024 * 1024;
 	char *value = calloc(1, size);
-	long long end;
 	size_t taken = 0;
 	ssize_t got;
-	char *dropped;
-	int fd;
 
 	assert_non_null(value);
-	dropped = value;
 	rest_expect_put(rest, "/keys/big", value, size, 201);
-	fd = open_with(rest, "GET /keys/big HTTP/1.1\r\nHost: h\r\n\r\n"
-			     "GET /keys/big HTTP/1.1\r\nHost: h\r\n\r\n"
-			     "GET /keys/big HTTP/1.1\r\nHost: h\r\n\r\n"
-			     "GET /keys/big HTTP/1.1\r\nHost: h\r\n\r\n");
-	assert_int_equal(recv(fd, dropped, 1, 0), 1);
-	end = test_now_ms() + 1500;
-	while (test_now_ms() < end ||
-	       (rest_flight_bytes(rest) > 0 && test_now_ms() < end + WIRE_TIMEOUT_MS))
-		rest_expect(rest, "GET", "/livez", 200);
-	while ((got = recv(fd, dropped, size, 0)) > 0)
+	int fd = wire_open_narrow(rest->server->port);
+	assert_true(fd >= 0);
+	assert_true(wire_send(fd, ask, sizeof(ask) - 1));
+	assert_int_equal(recv(fd, value, 12, MSG_WAITALL), 12);
+	assert_string_equal(value, "HTTP/1.1 200");
+	rest_expect(rest, "GET", "/livez", 200);
+	rest_expect_flight(rest, 0);
+	while ((got = recv(fd, value, size, 0)) > 0)
 		taken += (size_t)got;
-	assert_true(taken < 4 * size);
+	assert_true(taken < size / 2);
 	wire_close(fd);
 	free(value);
 	rest_end(rest);
