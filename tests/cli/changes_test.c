@@ -192,7 +192,7 @@ TEST(export_omits_expired_keys)
 	script_end(&play.script);
 }
 
-TEST(metadata_that_looks_like_a_mark_does_not_complete_an_export)
+TEST(metadata_that_looks_like_the_final_progress_mark_does_not_complete_an_export)
 {
 	struct program program;
 	struct play play;
@@ -239,7 +239,7 @@ TEST(export_outlasts_its_timeout_while_bytes_keep_arriving)
 	script_end(&script);
 }
 
-TEST(foreign_old_or_unreachable_server_fails_watch_and_export)
+TEST(watch_and_export_fail_on_another_web_server_or_an_old_or_unreachable_one)
 {
 	static const char *const commands[] = {"watch", "export"};
 	static const char old[] = "{\"type\":\"/problems/no-such-resource\",\"title\":"

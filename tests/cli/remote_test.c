@@ -19,7 +19,7 @@ enum { MIB = 1024 * 1024 };
 
 /* ---- What is sent ---- */
 
-TEST(base_path_and_credentials_are_sent_but_credentials_are_not_printed)
+TEST(url_path_prefix_and_credentials_are_sent_but_credentials_are_not_printed)
 {
 	struct script script = {.status = "404 Not Found", .fields = ""};
 	struct program program;
@@ -138,7 +138,7 @@ TEST(get_prints_a_body_only_for_status_200)
 	script_end(&script);
 }
 
-TEST(foreign_404_is_not_reported_as_a_missing_key)
+TEST(status_404_of_another_web_server_is_not_reported_as_a_missing_key)
 {
 	struct script script = {.status = "404 Not Found", .body = "nginx"};
 	struct program program;
@@ -152,7 +152,7 @@ TEST(foreign_404_is_not_reported_as_a_missing_key)
 	script_end(&script);
 }
 
-TEST(foreign_web_server_is_reported_as_such)
+TEST(commands_fail_and_say_so_if_another_web_server_answers_at_the_address)
 {
 	static const char *const words[][3] = {
 		{"get", "k"}, {"set", "k", "v"}, {"list"}, {"stats"}, {"compact"},

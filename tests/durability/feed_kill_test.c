@@ -264,7 +264,7 @@ static void write_until(struct server *server, struct sim_random *random, unsign
 	client_destroy(client);
 }
 
-TEST(resumed_feeds_match_the_store_at_each_mark_across_kills)
+TEST(resumed_feeds_match_the_store_at_each_progress_mark_across_kills)
 {
 	static const char *const options[] = {"--rotate-bytes",
 					      "20000",

@@ -12,7 +12,7 @@
 
 GROUP(rest_setup, rest_teardown);
 
-TEST(feed_from_the_start_lists_the_live_keys_and_ends_with_a_mark_line)
+TEST(feed_from_the_start_lists_the_live_keys_and_ends_with_a_progress_mark)
 {
 	struct rest *rest = rest_start(NULL);
 	struct stream stream;
@@ -33,7 +33,7 @@ TEST(feed_from_the_start_lists_the_live_keys_and_ends_with_a_mark_line)
 	rest_end(rest);
 }
 
-TEST(after_now_returns_only_a_mark_under_write_load)
+TEST(feed_with_after_now_returns_only_a_progress_mark_under_write_load)
 {
 	struct rest *rest = rest_start(NULL);
 	struct load *load = load_start(rest->server->port, 4);

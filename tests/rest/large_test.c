@@ -295,7 +295,7 @@ TEST(put_at_the_value_size_limit_succeeds_and_one_byte_more_gets_413)
 	rest_end(rest);
 }
 
-TEST(content_length_over_the_limit_is_refused_before_the_body)
+TEST(content_length_over_the_value_size_limit_is_refused_before_the_body)
 {
 	struct rest *rest = start_with_limit();
 	int fd = begin_sized(rest, "over", 1000 * (size_t)MIB);
@@ -360,7 +360,7 @@ static bool send_chunks(int fd, size_t count, bool (*send)(int fd, const void *d
 
 /* The client waits for nothing: it is told although it goes on sending, and is cut off in the
  * end. */
-TEST(chunked_body_over_the_limit_is_refused_at_once)
+TEST(chunked_body_over_the_value_size_limit_gets_413_before_it_ends)
 {
 	struct rest *rest = start_with_limit();
 	struct wire_reply reply;

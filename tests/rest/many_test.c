@@ -154,7 +154,7 @@ TEST(every_busy_connection_is_served)
 }
 
 /* One loop gets them all, so that the ready connections of one epoll are exactly these. */
-TEST(one_loop_serves_every_busy_connection)
+TEST(single_server_thread_serves_all_of_128_and_of_256_busy_connections)
 {
 	static const char *const options[] = {"--threads", "1", NULL};
 	struct rest *rest = rest_start(options);

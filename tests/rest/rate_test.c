@@ -231,7 +231,7 @@ TEST(watches_long_polls_and_uploads_count_toward_the_user_stream_limit)
 	}
 }
 
-TEST(finished_feed_counts_toward_the_open_request_limit_until_closed)
+TEST(user_with_32_finished_but_unclosed_feed_connections_gets_429)
 {
 	for (unsigned i = 0; i < REQUESTS; i++) {
 		int fd = open_as("ann", "GET /changes", "");
@@ -260,7 +260,7 @@ TEST(user_write_and_stream_limits_of_zero_mean_unlimited)
 	}
 }
 
-TEST(shutdown_ends_a_throttled_upload_and_names_the_line)
+TEST(shutdown_ends_a_rate_limited_import_with_503_and_a_line_number)
 {
 	int fd = send_as("slow", "POST /changes", "", changes("slow/1/", 1500, false));
 

@@ -46,7 +46,7 @@ TEST(request_id_does_not_leak_into_later_responses)
 	}
 }
 
-TEST(early_refusal_has_a_request_id)
+TEST(request_refused_for_its_headers_or_method_still_gets_a_request_id)
 {
 	static const struct {
 		const char *bytes;

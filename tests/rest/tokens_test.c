@@ -379,7 +379,7 @@ TEST(responses_filtered_by_permission_are_marked_partial)
 }
 
 /* A reader who needs a removal that is gone is told to forget its own keys, and no others. */
-TEST(feed_reset_names_only_the_readable_prefix)
+TEST(feed_that_resyncs_tells_the_client_to_drop_only_the_prefix_that_it_may_read)
 {
 	const struct guarded *guarded = *state;
 	struct stream stream;

@@ -127,7 +127,7 @@ TEST_WITH(undo_keeps_concurrent_acknowledged_writes, rest_setup, rest_teardown)
 enum { LARGE_COUNT = 100, LARGE_BYTES = 256 * 1024 };
 
 /* The sockets do not take all of it at once, and the client does not read. */
-TEST(shutdown_aborts_a_long_history_response_without_a_mark)
+TEST(shutdown_aborts_a_long_undo_response_without_its_final_progress_mark)
 {
 	static const char *const options[] = {"--shutdown-timeout-ms", "300", NULL};
 	static char bytes[LARGE_BYTES + 1];

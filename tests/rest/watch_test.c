@@ -144,7 +144,7 @@ static void wait_for_slot(struct rest *rest)
 }
 
 /* EventSource gives up for good if it gets any other status than 200. */
-TEST(watcher_over_the_limit_gets_503_but_an_sse_client_gets_200)
+TEST(watcher_over_the_watcher_limit_gets_503_but_an_sse_client_gets_200)
 {
 	static const char *const options[] = {"--watchers-max", "1", NULL};
 	struct rest *rest = rest_start(options);

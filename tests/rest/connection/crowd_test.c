@@ -138,7 +138,7 @@ static void expect_served_soon(int port)
 	}
 }
 
-TEST(connection_over_the_limit_is_refused_except_for_probes)
+TEST(connection_over_the_connection_limit_is_refused_except_for_health_probes)
 {
 	static const char *const probes[] = {"/livez", "/readyz", "/healthz", "/readyz?verbose"};
 	struct crowd crowd;

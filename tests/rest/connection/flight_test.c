@@ -197,7 +197,7 @@ TEST(content_length_of_a_short_body_reserves_no_memory)
 
 /* Each long body reserves one chunk, within half of the limit for bytes in flight. A further long
  * body is refused before it is sent. Short bodies still have the other half. */
-TEST(long_bodies_get_at_most_half_of_the_budget)
+TEST(large_uploads_get_at_most_half_of_the_memory_budget_and_small_puts_still_succeed)
 {
 	static const char one_more[] = "PUT /keys/two HTTP/1.1\r\nHost: h\r\n"
 				       "Content-Length: 60000000\r\n\r\n";
@@ -358,7 +358,7 @@ static void disturb(struct rest *rest, int round)
 	reset(fd);
 }
 
-TEST(mixed_load_leaks_no_budget)
+TEST(aborted_uploads_and_unread_responses_leak_none_of_the_memory_budget)
 {
 	static const char *const options[] = {"--flight-bytes-max", "8MiB", "--threads", "4", NULL};
 	struct rest *rest = rest_start(options);

@@ -301,7 +301,7 @@ TEST(put_with_ever_larger_trailers_succeeds_until_it_gets_431)
 }
 
 /* What is there of the next request lies in the same memory. */
-TEST(pipelined_request_leaves_space_for_the_response_headers)
+TEST(put_with_large_headers_gets_201_although_a_pipelined_request_fills_the_buffer)
 {
 	struct shape shape = {.method = "PUT",
 			      .key_bytes = KEY_MAX,

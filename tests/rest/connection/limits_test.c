@@ -60,7 +60,7 @@ static long put(struct rest *rest, size_t size, bool is_chunked)
 	return status;
 }
 
-TEST(value_at_the_limit_is_accepted)
+TEST(value_at_the_size_limit_is_accepted)
 {
 	struct rest *rest = *state;
 
@@ -70,7 +70,7 @@ TEST(value_at_the_limit_is_accepted)
 	rest_expect_value(rest, "/keys/sized", "", 0);
 }
 
-TEST(value_beyond_the_limit_is_413)
+TEST(value_beyond_the_size_limit_gets_413)
 {
 	struct rest *rest = *state;
 
@@ -125,7 +125,7 @@ static int ask_to_continue(struct rest *rest, const char *length, struct wire_re
 	return wire_receive(*fd_out, true, WIRE_TIMEOUT_MS, reply);
 }
 
-TEST(body_within_the_limit_gets_100_continue)
+TEST(body_within_the_value_size_limit_gets_100_continue)
 {
 	struct rest *rest = *state;
 	struct wire_reply reply;
@@ -169,7 +169,7 @@ static long get_target_of(struct rest *rest, size_t size)
 	return status;
 }
 
-TEST(target_beyond_the_limit_is_414)
+TEST(url_beyond_the_length_limit_gets_414)
 {
 	struct rest *rest = *state;
 
@@ -201,7 +201,7 @@ static int get_with_header_bytes(struct rest *rest, size_t bytes)
 	return status;
 }
 
-TEST(headers_beyond_the_limit_are_431)
+TEST(headers_beyond_the_size_limit_get_431)
 {
 	struct rest *rest = *state;
 
@@ -296,7 +296,7 @@ TEST(request_at_the_key_and_header_limits_gets_a_response)
 	expect_answers(few, 100, 20, 1024);
 }
 
-TEST(key_beyond_the_limit_is_414)
+TEST(key_beyond_the_length_limit_gets_414)
 {
 	struct rest *rest = *state;
 	char target[6 + KEY_MAX + 2] = "/keys/";

@@ -103,7 +103,7 @@ static void hold(struct rest *rest, int fds[UPLOADS])
 	rest_expect_flight(rest, (uint64_t)UPLOADS * MIB);
 }
 
-TEST(largest_requests_succeed_alone_and_get_503_beside_uploads)
+TEST(largest_requests_succeed_alone_and_get_503_while_uploads_hold_the_memory)
 {
 	static const char *const reads[] = {"/keys/k0", "/keys?prefix=k0", "/keys?key=k0"};
 	struct rest *rest = *state;
@@ -200,7 +200,7 @@ TEST(posted_change_line_of_4_mib_is_accepted_and_of_8_mib_gets_503)
 }
 
 /* The server reads nothing during a long poll, so the rest stays in its TCP buffers. */
-TEST(the_youngest_of_many_stalled_clients_is_reset)
+TEST(newest_connection_is_closed_when_many_clients_fill_their_tcp_buffers)
 {
 	enum { CLIENTS = 90 };
 	static const char request[128 * 1024] = "GET /keys/polled HTTP/1.1\r\nHost: 127.0.0.1\r\n"

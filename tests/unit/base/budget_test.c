@@ -4,7 +4,7 @@
 #include "base/budget.h"
 #include "lib/test.h"
 
-TEST(take_succeeds_exactly_up_to_the_limit)
+TEST(reservations_succeed_exactly_up_to_the_budget_limit)
 {
 	struct ary_budget budget;
 
@@ -23,7 +23,7 @@ TEST(take_succeeds_exactly_up_to_the_limit)
 	assert_true(ary_budget_take(&budget, 10));
 }
 
-TEST(overdrawn_budget_refuses_takes_until_repaid)
+TEST(budget_charged_beyond_its_limit_refuses_reservations_until_enough_is_released)
 {
 	struct ary_budget budget;
 

@@ -76,7 +76,7 @@ TEST(null_and_empty_input_hash_equally)
 		    ary_hash(&secret, ary_bytes_of("")));
 }
 
-TEST(long_input_variant_equals_the_plain_hash)
+TEST(hash_function_for_long_inputs_gives_the_same_result_as_the_plain_one)
 {
 	enum { BLOCK_BYTES = 256 << 10 };
 	struct ary_hash_secret secret = secret_from(5);

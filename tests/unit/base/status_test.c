@@ -17,7 +17,7 @@ TEST(each_status_has_a_name_and_a_text)
 		assert_true(strlen(ary_status_text((enum ary_status)i)) > 1);
 }
 
-TEST(fail_fills_the_error_and_returns_the_status)
+TEST(raising_an_error_stores_status_and_formatted_text_and_returns_the_status)
 {
 	struct ary_error err = {.os_errno = 7};
 

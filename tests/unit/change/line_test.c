@@ -200,7 +200,7 @@ static void assert_marks_say_of_what(const char *start, uint64_t seq)
 	ary_buf_release(&scratch);
 }
 
-TEST(reset_and_mark_lines_of_a_feed_are_decoded)
+TEST(reset_and_progress_mark_lines_of_a_feed_are_decoded)
 {
 	struct ary_buf line = {0};
 	struct ary_buf scratch = {0};

@@ -292,7 +292,7 @@ TEST(forwarded_write_keeps_waiting_while_the_former_leader_is_alive)
 	leave_silent_leader(fd);
 }
 
-TEST(forwarded_write_waits_while_a_lost_leader_without_successor_sends_data)
+TEST(forwarded_write_waits_while_the_old_leader_still_sends_and_no_new_one_is_elected)
 {
 	int fd = follow_silent_leader();
 
@@ -316,7 +316,7 @@ TEST(forwarded_write_waits_while_a_lost_leader_without_successor_sends_data)
 	leave_silent_leader(fd);
 }
 
-TEST(result_on_the_control_channel_completes_a_write_once_but_not_an_import)
+TEST(reply_on_the_control_connection_completes_a_forwarded_write_but_not_an_import)
 {
 	int fd = follow_silent_leader();
 

@@ -68,7 +68,7 @@ static void receive_heartbeat(uint64_t term)
 	ary_cluster_enqueue(cluster, inbound);
 }
 
-TEST(heartbeat_of_a_later_term_ends_the_leadership_claim)
+TEST(node_stops_reporting_itself_as_leader_after_a_heartbeat_of_a_later_term)
 {
 	assert_true(claims_to_lead());
 	receive_heartbeat(2);
@@ -112,7 +112,7 @@ static bool is_cut_off_after(uint64_t seconds)
 	return ary_cluster_is_cut_off(cluster);
 }
 
-TEST(a_node_is_cut_off_after_ten_election_timeouts_without_a_leader)
+TEST(node_counts_as_isolated_after_ten_election_timeouts_without_a_leader)
 {
 	atomic_store(&cluster->election_ms, 60000);
 	assert_false(is_cut_off_after(1000));
@@ -121,7 +121,7 @@ TEST(a_node_is_cut_off_after_ten_election_timeouts_without_a_leader)
 	assert_true(is_cut_off_after(100));
 }
 
-TEST(a_node_that_lags_is_cut_off_only_if_its_disk_is_full_or_hangs)
+TEST(lagging_node_counts_as_isolated_only_if_its_disk_is_full_or_hangs)
 {
 	cluster->view.full = 1;
 	assert_false(is_cut_off_after(100));
@@ -134,7 +134,7 @@ TEST(a_node_that_lags_is_cut_off_only_if_its_disk_is_full_or_hangs)
 	assert_true(is_cut_off_after(0));
 }
 
-TEST(a_hung_follower_is_cut_off_when_the_reports_of_the_leader_stop)
+TEST(follower_with_a_hung_disk_counts_as_isolated_long_after_the_leaders_last_report)
 {
 	atomic_store(&cluster->election_ms, 60000);
 	cluster->view.is_leader = false;
@@ -145,7 +145,7 @@ TEST(a_hung_follower_is_cut_off_when_the_reports_of_the_leader_stop)
 	assert_true(is_cut_off_after(100));
 }
 
-TEST(a_hung_leader_that_hears_no_successor_is_cut_off_unless_it_is_the_single_voter)
+TEST(leader_with_a_hung_disk_eventually_counts_as_isolated_unless_it_is_the_only_voter)
 {
 	atomic_store(&cluster->election_ms, 60000);
 	assert_false(is_cut_off_after(1000));

@@ -95,7 +95,7 @@ static bool accepts(struct ary_buf *lines, uint64_t last)
 	return is_accepted;
 }
 
-TEST(append_across_a_revision_gap_needs_a_jump_record)
+TEST(append_that_skips_revisions_is_accepted_only_with_a_record_that_declares_the_gap)
 {
 	struct ary_buf lines = {0};
 
@@ -145,7 +145,7 @@ TEST(append_entries_is_accepted_only_if_its_revisions_are_consecutive)
 }
 
 /* The HELLO of an earlier version is a prefix of today's. */
-TEST(peer_with_a_shorter_hello_counts_as_lacking_jump_support)
+TEST(peer_with_an_older_shorter_handshake_counts_as_unable_to_skip_revisions)
 {
 	struct ary_buf hello = {0};
 
@@ -167,7 +167,7 @@ static void put_pair(struct ary_buf *body, uint64_t id, uint64_t number)
 }
 
 /* The report has one member, then the stall, then more skipped seqs than a cluster has members. */
-TEST(progress_report_parses_with_or_without_skipped_revision_counts)
+TEST(leaders_replication_report_parses_with_or_without_counts_of_skipped_revisions)
 {
 	static const uint64_t skipped_tag = UINT64_MAX - 1;
 	struct ary_buf body = {0};
@@ -192,7 +192,7 @@ TEST(progress_report_parses_with_or_without_skipped_revision_counts)
 	ary_buf_release(&body);
 }
 
-TEST(snapshot_progress_is_refused_if_truncated_and_is_reset_by_a_hello)
+TEST(snapshot_progress_is_refused_if_truncated_and_is_reset_by_a_new_handshake)
 {
 	struct ary_buf body = {0};
 
@@ -219,7 +219,7 @@ static enum ary_cluster_stall stall_under(uint64_t leader)
 	return state.stall;
 }
 
-TEST(disk_full_stall_of_the_leader_is_cleared_when_the_leader_changes)
+TEST(report_that_the_leaders_disk_is_full_is_cleared_when_the_leader_changes)
 {
 	struct ary_buf body = {0};
 
@@ -244,7 +244,7 @@ static bool accepts_timelines(size_t from, uint64_t term, uint64_t stated, uint6
 	return is_accepted;
 }
 
-TEST(truncated_or_oversized_timeline_list_from_a_peer_is_refused)
+TEST(truncated_or_oversized_leadership_history_from_a_peer_is_refused)
 {
 	enum { MOST = ARY_TIMELINES_REPLICATED_MAX };
 
@@ -255,7 +255,7 @@ TEST(truncated_or_oversized_timeline_list_from_a_peer_is_refused)
 	assert_int_equal(cluster->divergence.received[PEER].timelines.count, MOST);
 }
 
-TEST(peer_timelines_are_stored_even_if_another_peer_sent_a_higher_term)
+TEST(leadership_history_of_a_peer_is_stored_even_if_another_peer_sent_a_higher_term)
 {
 	assert_true(accepts_timelines(PEER, 3, 1, 1));
 	assert_true(accepts_timelines(PEER + 1, 2, 1, 1));

@@ -43,7 +43,7 @@ TEST(catch_up_round_of_another_member_or_term_does_not_allow_promotion)
 	assert_false(can_follow(&(struct ary_promotion_round){.id = 7, .term = 1}, 10, 20, 0));
 }
 
-TEST(member_that_lacks_a_revision_jump_is_not_promoted_to_voter)
+TEST(member_that_lacks_the_entry_that_skips_revisions_is_not_promoted_to_voter)
 {
 	struct ary_promotion_round round = {0};
 

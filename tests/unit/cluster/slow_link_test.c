@@ -159,7 +159,7 @@ TEST(leader_pings_are_ignored_once_its_data_channel_has_gone_silent)
 	}
 }
 
-TEST(ping_of_a_new_term_is_dropped_before_the_leader_sends_its_timelines)
+TEST(ping_of_a_new_term_is_ignored_until_the_leader_sends_its_leadership_history)
 {
 	assert_false(ping_counts(TERM + 1));
 }
@@ -170,7 +170,7 @@ TEST(ping_on_a_control_channel_with_another_node_id_is_ignored)
 	assert_false(ping_counts(TERM));
 }
 
-TEST(data_channel_timestamps_are_used_only_without_recent_pings)
+TEST(leader_time_in_a_data_heartbeat_is_ignored_while_control_pings_arrive)
 {
 	assert_int_equal(heartbeat(ARY_CHANNEL_DATA, TERM).time_ms, 1);
 	assert_int_equal(heartbeat(ARY_CHANNEL_CONTROL, TERM).time_ms, 1);
@@ -237,7 +237,7 @@ TEST(read_index_reply_completes_the_reads_up_to_its_round_and_no_later_ones)
 	assert_int_equal(reads[2].status, ARY_OK);
 }
 
-TEST(incoming_entries_do_not_replace_read_index_confirmation)
+TEST(read_without_a_read_index_reply_times_out_although_entries_keep_arriving)
 {
 	struct ary_read read;
 

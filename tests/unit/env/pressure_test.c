@@ -61,7 +61,7 @@ static bool is_granted(uint64_t bytes, enum ary_claim_timeout timeout)
 	return true;
 }
 
-TEST(claims_are_granted_exactly_up_to_free_plus_reclaimable_memory)
+TEST(memory_reservations_are_granted_exactly_up_to_free_plus_reclaimable_memory)
 {
 	room_bytes = 4 * MIB;
 	freed_bytes = MIB;
@@ -80,7 +80,7 @@ static void free_a_mib_and_compete(void)
 	assert_false(is_granted(1, ARY_CLAIM_AT_ONCE));
 }
 
-TEST(waiting_memory_claim_precedes_new_claims_or_times_out)
+TEST(waiting_memory_reservation_precedes_new_ones_or_times_out)
 {
 	assert_false(is_granted(3 * MIB, ARY_CLAIM_READ_MS));
 	assert_int_equal(slept_ms, ARY_CLAIM_READ_MS);
@@ -89,7 +89,7 @@ TEST(waiting_memory_claim_precedes_new_claims_or_times_out)
 	assert_true(is_granted(3 * MIB, ARY_CLAIM_AT_ONCE));
 }
 
-TEST(memory_claim_is_granted_without_free_room_if_request_bodies_are_uncapped)
+TEST(memory_reservation_is_granted_without_free_memory_if_request_bodies_have_no_cap)
 {
 	ary_memory_set_limit(64 * MIB, 1U << ARY_MEMORY_BODIES);
 	assert_true(is_granted(MIB, ARY_CLAIM_AT_ONCE));

@@ -231,7 +231,8 @@ TEST(failed_allocation_leaks_no_connection_slot)
 }
 
 /* With TLS, connections come from the thread in front, and the loops do not listen. */
-TEST_WITH(connections_from_the_tls_thread_are_spread_up_to_the_limit, NULL, NULL)
+TEST_WITH(connections_from_the_tls_thread_are_spread_over_loops_up_to_the_connection_limit, NULL,
+	  NULL)
 {
 	struct ary_acceptor *acceptor = ary_acceptor_create(-1, 2, 4);
 	struct ary_poller sockets;

@@ -90,7 +90,7 @@ TEST(body_with_a_content_length_is_buffered_one_chunk_at_a_time)
 	assert_int_equal(ary_budget_used(ary_api_flight_bytes(api)), CHUNK);
 }
 
-TEST(body_of_unknown_length_is_buffered_by_chunk_and_refused_over_the_limit)
+TEST(body_of_unknown_length_is_buffered_by_chunk_and_refused_over_the_size_limit)
 {
 	struct ary_bytes one_more = {bytes, 1};
 
@@ -101,7 +101,7 @@ TEST(body_of_unknown_length_is_buffered_by_chunk_and_refused_over_the_limit)
 	assert_int_equal(ary_budget_used(ary_api_flight_bytes(api)), CHUNK);
 }
 
-TEST(last_chunk_stays_buffered_in_the_request)
+TEST(body_of_exactly_one_chunk_is_buffered_whole_in_the_request)
 {
 	struct ary_bytes data = {bytes, CHUNK};
 

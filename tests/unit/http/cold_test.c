@@ -455,7 +455,7 @@ TEST(a_half_closed_client_gets_its_value_after_a_long_wait)
 }
 
 /* No further value is read until the loop takes one. At a stop, none is read any more. */
-TEST(disk_read_holds_its_slot_until_the_event_loop_collects_the_result)
+TEST(disk_reads_stop_at_their_concurrency_limit_until_the_event_loop_collects_a_result)
 {
 	enum { MANY = ARY_READ_SLOTS + 3 };
 	int fds[MANY];

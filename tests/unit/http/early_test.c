@@ -42,7 +42,7 @@ static void send_answer(bool is_size_only, char text[TEXT_BYTES])
 	close(ends[1]);
 }
 
-TEST(early_response_is_complete_and_has_connection_close)
+TEST(error_sent_before_the_request_body_ends_is_complete_and_has_connection_close)
 {
 	char text[TEXT_BYTES];
 
@@ -53,7 +53,7 @@ TEST(early_response_is_complete_and_has_connection_close)
 	assert_string_equal(strstr(text, "Content-Type"), "Content-Type: text/x\r\n\r\ntoo long");
 }
 
-TEST(answer_to_head_has_no_body)
+TEST(error_sent_mid_body_to_a_head_request_has_a_content_length_but_no_body)
 {
 	char text[TEXT_BYTES];
 
@@ -75,7 +75,7 @@ TEST(send_to_a_closed_peer_fails_and_frees_the_response)
 	close(ends[0]);
 }
 
-TEST(send_fails_when_out_of_memory)
+TEST(sending_an_error_before_the_request_body_ends_fails_when_out_of_memory)
 {
 	bool sent = false;
 	int ends[2];

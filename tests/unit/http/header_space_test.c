@@ -76,7 +76,7 @@ TEST(default_header_buffer_fits_the_heap_limit_of_libmicrohttpd)
 	assert_in_range(ary_header_space_total(&defaults), HEAP_BYTES_MAX - 1024, HEAP_BYTES_MAX);
 }
 
-TEST(reads_skip_the_header_space_check_for_writes)
+TEST(get_head_and_options_need_no_buffer_reserved_for_their_response_headers)
 {
 	const enum ary_method methods[] = {ARY_GET, ARY_HEAD, ARY_OPTIONS};
 
@@ -87,7 +87,7 @@ TEST(reads_skip_the_header_space_check_for_writes)
 	}
 }
 
-TEST(space_for_location_assumes_a_percent_encoded_key)
+TEST(buffer_reserved_for_the_location_header_of_a_put_allows_three_bytes_per_key_byte)
 {
 	struct ary_call call = {.method = ARY_PUT, .key = {.size = 100}};
 	size_t bytes = 0;

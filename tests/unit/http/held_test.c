@@ -326,7 +326,7 @@ static void await_close(struct fixture *fixture, int fd)
 }
 
 /* Two writers stay, so with a third, more than half of the four slots are in use. */
-TEST_TWICE(disconnected_writers_free_their_connection_slots_up_to_a_limit)
+TEST_TWICE(new_write_gets_503_once_too_many_writes_of_disconnected_clients_are_pending)
 {
 	struct fixture *fixture = *state;
 	char reply[REPLY_BYTES];

@@ -209,7 +209,7 @@ TEST(history_stream_sends_heartbeats_while_queued_behind_another_query)
 	assert_true(finish(&first, "\"Mark\""));
 }
 
-TEST(history_stream_that_fails_midway_ends_without_its_final_mark_line)
+TEST(history_stream_that_fails_midway_ends_without_its_final_progress_mark)
 {
 	struct client client = begin_slowly("GET /changes?undo=1");
 

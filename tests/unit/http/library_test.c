@@ -18,7 +18,7 @@ static const struct {
 	{"10.9.75", false, true},
 };
 
-TEST(libmicrohttpd_version_is_classified_as_tested_and_as_strict)
+TEST(libmicrohttpd_version_decides_if_it_counts_as_tested_and_as_safe_from_smuggling)
 {
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		struct ary_library library = ary_loop_library_of(rows[i].version);

@@ -185,7 +185,7 @@ TEST(briefly_waiting_request_gets_its_response_without_being_suspended)
 	answer(fixture);
 }
 
-TEST(request_held_for_many_turns_is_suspended)
+TEST(request_that_waits_for_many_event_loop_iterations_is_suspended)
 {
 	struct fixture *fixture = *state;
 	unsigned turns = 0;
@@ -243,7 +243,7 @@ TEST(waiting_request_outlives_its_closed_connection_until_it_is_woken)
 }
 
 /* Its answer was there, but not sent. */
-TEST(ready_request_is_freed_with_its_connection)
+TEST(request_with_a_ready_but_unsent_response_is_freed_when_its_connection_closes)
 {
 	struct fixture *fixture = *state;
 
@@ -279,7 +279,7 @@ static void answer_is_sent_without_a_wait(struct fixture *fixture)
 	assert_in_range(runs, 1, ARY_WAITERS_RUNS);
 }
 
-TEST(loop_sleeps_when_all_requests_are_held)
+TEST(event_loop_sleeps_instead_of_spinning_while_all_requests_wait_for_other_threads)
 {
 	struct fixture *fixture = *state;
 	MHD_UNSIGNED_LONG_LONG library_ms = 1;

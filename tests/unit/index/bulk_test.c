@@ -446,7 +446,7 @@ TEST(put_out_of_memory_during_a_bulk_load_adds_no_key)
 }
 
 /* Puts one key into each leaf of a tree built in bulk, again and again, all reserved. */
-TEST(reserved_puts_after_a_bulk_load_need_no_allocation)
+TEST(puts_with_memory_reserved_in_advance_need_no_allocation_after_a_bulk_load)
 {
 	enum { KEYS = 50000, GAP = 64, LEAF = 28 };
 	struct ary_hash_secret secret = fixed_secret();

@@ -303,7 +303,7 @@ TEST(earliest_timer_and_expired_count_are_right_at_every_queue_size)
 	ary_expiry_queue_release(&own);
 }
 
-TEST(rebase_recomputes_monotonic_deadlines_of_keys_up_to_a_revision)
+TEST(monotonic_expiry_deadlines_are_recomputed_from_a_new_clock_only_up_to_a_revision)
 {
 	const struct ary_instant now = {{250, 100}};
 

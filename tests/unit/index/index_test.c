@@ -224,7 +224,7 @@ TEST(page_start_is_inclusive_for_from_and_exclusive_for_after)
 	model_destroy(model);
 }
 
-TEST(reserved_puts_need_no_allocation)
+TEST(puts_with_memory_reserved_in_advance_need_no_allocation)
 {
 	struct model *model = model_create(4, UNIVERSE, make_key);
 	size_t group[400];
@@ -288,7 +288,7 @@ static void put_group(struct ary_index *index, uint64_t group, uint64_t gap, uin
 /* Keys in order fill the leaves; a few keys more in each then split them all in one group, and
  * the inner nodes with them: the most memory that a group can take. Different numbers of keys
  * leave different rests of the last chunk. */
-TEST(reserved_puts_that_split_every_leaf_succeed)
+TEST(puts_with_memory_reserved_in_advance_succeed_even_if_they_split_every_leaf)
 {
 	enum { KEYS_FIRST = 40000, KEYS_LAST = 64000, KEYS_STEP = 4000, GAP = 64, LEAF = 30 };
 	struct ary_hash_secret secret = fixed_secret();

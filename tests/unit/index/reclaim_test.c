@@ -45,7 +45,7 @@ TEST(reclaim_that_ran_out_of_memory_succeeds_later)
 	model_check(model, model->index);
 }
 
-TEST(reclaim_is_deferred_during_a_reservation_or_a_pending_expiry)
+TEST(index_does_not_shrink_while_a_put_has_memory_reserved_or_a_key_is_being_expired)
 {
 	struct ary_expired expired;
 

@@ -359,7 +359,7 @@ TEST(every_field_order_decodes_to_the_same_record)
 	release(&r);
 }
 
-TEST(head_only_decode_does_not_validate_the_value)
+TEST(decoding_only_key_and_attributes_accepts_a_malformed_value)
 {
 	struct ary_buf line = {0};
 	struct ary_buf scratch = {0};
@@ -402,7 +402,7 @@ TEST(fields_after_a_value_of_any_length_are_decoded)
 }
 
 /* A value that ends in escaped quotes and backslashes is one value; a field behind it counts. */
-TEST(head_only_decode_finds_fields_after_the_value)
+TEST(decoding_only_key_and_attributes_finds_fields_after_the_value)
 {
 	static const char *const values[] = {"", "a", "\\\"", "\\\\", "\\\"q\\\\\\\""};
 	struct ary_buf line = {0};

@@ -38,7 +38,7 @@ TEST(raft_record_fields_are_decoded_in_any_order)
 /* The highest `prev` that this seq allows is 4. */
 #define JUMP "{\"seq\":2147483652,\"time\":1,\"cmd\":\"Jump\""
 
-TEST(seq_jump_record_decodes_only_with_a_prev_far_below_its_seq)
+TEST(record_that_skips_revisions_decodes_only_if_its_previous_revision_is_far_lower)
 {
 	static const char *const refused[] = {
 		JUMP,

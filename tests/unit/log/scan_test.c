@@ -192,7 +192,7 @@ TEST(scan_clamps_the_durable_offset_to_the_file_size)
 	assert_int_equal(fixture->report.durable_bytes, fixture->bytes.size);
 }
 
-TEST(last_line_cut_at_any_byte_is_a_torn_tail)
+TEST(last_line_cut_at_any_byte_counts_as_a_torn_write)
 {
 	struct fixture *fixture = *state;
 
@@ -211,7 +211,7 @@ TEST(last_line_cut_at_any_byte_is_a_torn_tail)
 	assert_scan(fixture, 2, whole);
 }
 
-TEST(zeroed_record_after_the_durable_offset_is_a_torn_tail)
+TEST(zeroed_record_after_the_last_synced_offset_counts_as_a_torn_write)
 {
 	struct fixture *fixture = *state;
 
@@ -246,7 +246,7 @@ TEST(damage_before_the_durable_offset_fails_the_scan_as_corrupt)
 	assert_scan(fixture, 4, fixture->bytes.size);
 }
 
-TEST(bad_line_starting_at_the_watermark_is_a_torn_tail)
+TEST(bad_line_that_starts_exactly_at_the_last_synced_offset_counts_as_a_torn_write)
 {
 	struct fixture *fixture = *state;
 
@@ -258,7 +258,7 @@ TEST(bad_line_starting_at_the_watermark_is_a_torn_tail)
 	assert_int_equal(fixture->report.seq_seen, 21);
 }
 
-TEST(damaged_first_line_is_reported_with_offset_and_seq)
+TEST(damaged_first_line_is_reported_with_offset_and_revision)
 {
 	struct fixture *fixture = *state;
 
@@ -301,7 +301,7 @@ TEST(zeroed_record_is_corruption_if_a_later_record_says_it_was_synced)
 	assert_int_equal(fixture->report.seq_seen, 1);
 }
 
-TEST(non_increasing_seq_makes_a_line_invalid)
+TEST(non_increasing_revision_makes_a_line_invalid)
 {
 	static const uint64_t seqs[] = {7, 8};
 	struct fixture *fixture = *state;
@@ -317,7 +317,7 @@ TEST(non_increasing_seq_makes_a_line_invalid)
 	}
 }
 
-TEST(first_seq_must_exceed_the_last_seq_of_the_previous_file)
+TEST(first_revision_must_exceed_the_last_revision_of_the_previous_file)
 {
 	struct fixture *fixture = *state;
 
@@ -366,7 +366,7 @@ TEST(scan_from_an_offset_skips_earlier_lines)
 	assert_int_equal(scan_from(fixture, (struct ary_scan_start){torn + 1, 7, 0}), ARY_IO);
 }
 
-TEST(bad_line_after_the_start_offset_is_damage_only_if_proven_durable)
+TEST(scan_from_an_offset_reports_a_bad_line_as_corrupt_only_if_it_is_known_to_be_synced)
 {
 	struct fixture *fixture = *state;
 
@@ -406,7 +406,7 @@ TEST(scan_stops_at_an_empty_line_between_records)
 	assert_scan(fixture, 1, bad);
 }
 
-TEST(zero_filled_tail_is_torn)
+TEST(zeros_after_the_last_record_count_as_a_torn_write)
 {
 	static const size_t zeros[] = {1, 511, 4096, 1 << 20, (1 << 20) + 1};
 	struct fixture *fixture = *state;

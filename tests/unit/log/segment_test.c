@@ -360,7 +360,7 @@ TEST(reads_are_correct_during_concurrent_appends)
 	assert_int_equal(fault_env_calls(fixture->faults, FAULT_FILE_CLOSE), 1);
 }
 
-TEST(repair_rewrites_the_tail_and_truncates_torn_bytes)
+TEST(repair_rewrites_and_syncs_the_last_intact_records_and_truncates_torn_bytes)
 {
 	struct fixture *fixture = *state;
 
@@ -378,7 +378,7 @@ TEST(repair_rewrites_the_tail_and_truncates_torn_bytes)
 	assert_contents(fixture, "3.log", BYTES("first\nsecond\nthird\n"));
 }
 
-TEST(repair_rewrites_a_long_tail_in_chunks)
+TEST(repair_rewrites_a_long_end_of_the_segment_in_chunks_without_changing_it)
 {
 	struct fixture *fixture = *state;
 	struct ary_buf bytes = {0};
@@ -398,7 +398,7 @@ TEST(repair_rewrites_a_long_tail_in_chunks)
 	ary_buf_release(&back);
 }
 
-TEST(tail_repair_reports_read_write_memory_and_fsync_failures)
+TEST(repair_of_the_segment_end_reports_read_write_memory_and_fsync_failures)
 {
 	static const struct {
 		enum fault_kind kind;

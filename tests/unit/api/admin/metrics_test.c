@@ -139,7 +139,7 @@ TEST(requests_of_all_threads_are_summed)
 }
 
 /* http refuses malformed requests before they are admitted. */
-TEST(refused_request_is_labeled_with_its_method)
+TEST(request_refused_before_routing_still_has_its_method_parsed_for_the_metrics_label)
 {
 	struct api_fixture *fixture = *state;
 	struct ary_call call;

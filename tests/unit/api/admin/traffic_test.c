@@ -106,7 +106,7 @@ TEST(traffic_buckets_sum_all_threads_and_expire_after_five_minutes)
 	expect_total(fixture, 305000, TOTAL(0, 0, 0, null, null));
 }
 
-TEST(reused_ring_buffer_slot_drops_its_old_traffic_counts)
+TEST(traffic_counts_older_than_five_minutes_do_not_return_when_the_ring_buffer_wraps)
 {
 	struct api_fixture *fixture = *state;
 	struct ary_traffic *busy = ary_traffic_add_thread(fixture->api);

@@ -46,7 +46,7 @@ static struct ary_tokens *tokens_of(const struct line *lines, size_t count)
 
 /* ---- The decision ---- */
 
-TEST_WITH(access_is_decided_by_permission_scope_and_prefix, NULL, NULL)
+TEST_WITH(access_to_a_key_or_prefix_needs_the_permission_on_a_matching_prefix, NULL, NULL)
 {
 	static const struct line lines[] = {
 		{"t", ARY_PERMISSION_WRITE, "in/"},

@@ -192,7 +192,7 @@ static char *sign_for(const char *subject)
 	return jwt_with(JWT_FAR_EXP ",\"sub\":%s", subject);
 }
 
-TEST(integer_sub_is_accepted_only_with_the_numbers_option)
+TEST(integer_sub_claim_is_accepted_only_if_the_issuer_sets_numbers_true)
 {
 	struct ary_grant *grant;
 
@@ -322,7 +322,7 @@ TEST(jwt_user_with_600_group_prefixes_fits_the_user_cache)
 
 /* `move` compares the fingerprints of two shards, which may run different releases. This one was
  * computed by the code of commit 1514c444. */
-TEST(fingerprint_of_a_token_file_with_an_issuer_matches_a_pinned_hash)
+TEST(hash_of_a_token_file_with_a_jwt_issuer_matches_that_of_an_earlier_release)
 {
 	static const char lines[] = ISSUER "\napp write jwt users/{sub}/ keys=5 writes=3\n"
 					   "app read jwt teams/{/o/id}/x\nanyone get - public/\n";

@@ -381,7 +381,7 @@ static size_t count_teams(const struct ary_tokens *tokens, const char *value)
 	return count;
 }
 
-TEST(only_string_claims_give_prefixes)
+TEST(only_jwt_claims_that_are_strings_or_string_arrays_expand_to_key_prefixes)
 {
 	static const char *const nothing[] = {"\"\"", "[]",	   "7",		"null",
 					      "true", "[[\"a\"]]", "[\"a\",1]", "{\"a\":\"b\"}"};
@@ -443,7 +443,7 @@ TEST(different_jwt_subjects_never_share_a_key_prefix_or_a_user_name)
 
 /* ---- The end of a grant ---- */
 
-TEST(jwt_grant_is_revoked_at_exp_even_if_the_clock_then_goes_back)
+TEST(jwt_permissions_end_at_exp_even_if_the_clock_then_goes_back)
 {
 	struct ary_tokens *tokens = parse(LINES, JWT_SECRET_SET);
 	struct ary_grant *grant = admit(tokens, jwt_with("\"sub\":\"a\",\"exp\":%d", NOW_S + 1));
@@ -473,7 +473,7 @@ static bool reload(struct ary_tokens **tokens, const char *text, const char *jwk
 	return is_same;
 }
 
-TEST(token_reload_revokes_a_jwt_grant_only_if_its_rules_or_key_change)
+TEST(token_reload_revokes_a_jwt_only_if_its_rules_or_signing_key_change)
 {
 	static const struct {
 		const char *text, *jwks;

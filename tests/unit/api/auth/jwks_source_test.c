@@ -102,7 +102,7 @@ TEST(wait_for_a_jwks_fetch_is_cancelled_when_the_client_disconnects)
 	close(there[1]);
 }
 
-TEST(proxied_request_stops_waiting_after_3_s_but_still_triggers_the_fetch)
+TEST(proxied_request_stops_waiting_for_a_jwks_fetch_after_3_s_but_still_triggers_it)
 {
 	fault_env_hold_clock(faults, true);
 	await(0, 0);
@@ -134,7 +134,7 @@ static bool have_same_fingerprint(const char *a, const char *a_keys, const char 
 	return is_same;
 }
 
-TEST(fingerprint_covers_the_url_of_a_fetched_set_and_not_its_keys)
+TEST(token_file_hash_covers_the_url_of_a_fetched_jwks_and_not_its_keys)
 {
 	static const char none[] = "{\"keys\":[]}", url[] = "issuer a i u https://id.example/a\n";
 

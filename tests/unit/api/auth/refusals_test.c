@@ -97,7 +97,7 @@ TEST(accepted_and_refused_jwts_are_counted_by_issuer_and_reason)
 		    "\"suspect\":5,\"suspect_in_a_row\":5}");
 }
 
-TEST(jwt_recheck_after_a_reload_keeps_narrowed_permissions_and_is_not_counted)
+TEST(jwt_recheck_after_a_reload_keeps_the_permissions_header_and_is_not_counted_again)
 {
 	struct api_fixture *fixture = *state;
 	struct api_request request;
@@ -130,7 +130,7 @@ TEST(jwt_refusals_leave_stats_after_five_minutes_but_stay_in_metrics)
 	expect_text(*state, "/metrics", "{issuer=\"app\",reason=\"signature\"} 3\n");
 }
 
-TEST(stats_and_metrics_show_the_jwks_key_count_and_quotas_of_an_issuer)
+TEST(stats_and_metrics_show_the_jwks_key_count_of_an_issuer_and_stats_its_quotas)
 {
 	expect_text(*state, "/metrics", "\naryavarth_jwks_keys{issuer=\"app\"} 1\n");
 	expect_text(*state, "/metrics", "\naryavarth_jwks_age_seconds{issuer=\"app\"} ");

@@ -226,7 +226,7 @@ static const char *fingerprint_of(const char *text, char out[2 * ARY_SHA256_BYTE
 }
 
 /* Shards of different releases compare their fingerprints. */
-TEST(fingerprint_matches_older_releases_unless_quotas_are_set)
+TEST(token_file_hash_matches_older_releases_and_changes_with_a_quota)
 {
 	static const char released[] =
 		"issuer write " WEB " {sub}/\nx read " WEB " keys=1\nanyone get - jwt\n"

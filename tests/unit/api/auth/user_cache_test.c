@@ -39,7 +39,7 @@ static size_t count_found(struct ary_user_cache *cache, size_t end)
 	return count;
 }
 
-TEST(lookup_misses_on_any_differing_key_byte_and_on_a_revoked_grant)
+TEST(jwt_cache_lookup_misses_on_any_differing_key_byte_and_on_a_revoked_entry)
 {
 	struct ary_user_cache *cache = ary_user_cache_create();
 	struct ary_grant *first = add(cache, 1, 0), *again = add(cache, 1, 0);
@@ -80,7 +80,7 @@ TEST(cache_holds_about_10000_users_and_never_evicts_a_busy_one)
 	ary_user_cache_destroy(cache);
 }
 
-TEST(cache_evicts_to_its_byte_limit_and_skips_an_oversized_grant)
+TEST(jwt_cache_evicts_to_its_byte_limit_and_skips_an_oversized_entry)
 {
 	enum { GRANT_BYTES = ARY_USER_CACHE_BYTES / 100 };
 	struct ary_user_cache *cache = ary_user_cache_create();

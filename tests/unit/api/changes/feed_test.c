@@ -70,7 +70,7 @@ TEST(event_stream_accept_and_last_event_id_are_parsed)
 	assert_int_equal(ask(fixture, "/changes", "Last-Event-ID", "x").after, ARY_SEQ_MAX);
 }
 
-TEST(resync_flag_is_set_only_by_accept_event_stream_with_resync_allowed)
+TEST(client_allows_a_full_resync_only_by_accept_event_stream_with_resync_allowed)
 {
 	assert_true(ask(*state, "/changes", "Accept", EVENTS "; resync=allowed").allows_resync);
 	assert_false(ask(*state, "/changes", "Accept", EVENTS ";resync=no").allows_resync);

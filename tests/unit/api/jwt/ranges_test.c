@@ -51,7 +51,7 @@ static void expect(const char *list, bool is_ordered, const char *short_list, co
 	expect_text(&text, expanded != NULL ? expanded : list);
 }
 
-TEST(prefixes_of_consecutive_claim_values_are_shortened_to_an_index_range)
+TEST(prefixes_of_consecutive_jwt_claim_values_are_compressed_to_a_brace_range)
 {
 	expect("", true, "", NULL);
 	expect(",w=t/a-b/,w=t/a/,w=t/c~2Fd/,w=t/e/,w=u/", true, ",w=t/{0-3}/,w=u/", NULL);
@@ -61,7 +61,7 @@ TEST(prefixes_of_consecutive_claim_values_are_shortened_to_an_index_range)
 	expect(",w=10/x,w=9/y,r=a/y", false, ",w=10/x,w=9/y,r=a/y", NULL);
 }
 
-TEST(prefixes_are_reordered_to_form_claim_ranges_only_if_order_is_irrelevant)
+TEST(prefix_list_is_reordered_for_brace_compression_only_if_its_order_is_irrelevant)
 {
 	static const char list[] = ",w=10/x,w=10/y,w=9/x,w=9/y";
 
@@ -78,7 +78,7 @@ static enum ary_status expand(struct ary_bytes list)
 	return status;
 }
 
-TEST(expand_refuses_malformed_and_out_of_bounds_ranges)
+TEST(brace_expansion_of_jwt_claim_ranges_refuses_malformed_and_out_of_bounds_ranges)
 {
 	static const char *const lists[] = {
 		",{",	 ",{}",	   ",{1}",   ",{1-}",  ",{-1}",
@@ -88,7 +88,7 @@ TEST(expand_refuses_malformed_and_out_of_bounds_ranges)
 		assert_int_equal(expand(ary_bytes_of(lists[i])), ARY_INVALID);
 }
 
-TEST(expand_refuses_a_list_over_the_item_or_byte_limit)
+TEST(brace_expansion_of_jwt_claim_ranges_refuses_too_many_items_or_bytes)
 {
 	struct ary_buf list = {0};
 
@@ -107,7 +107,7 @@ TEST(expand_refuses_a_list_over_the_item_or_byte_limit)
 }
 
 /* Shards of different releases must number the segments alike. */
-TEST(claim_values_of_a_jwt_are_indexed_in_a_fixed_order)
+TEST(array_claim_values_of_a_jwt_are_numbered_in_a_fixed_order)
 {
 	struct ary_ranges none;
 
@@ -119,7 +119,7 @@ TEST(claim_values_of_a_jwt_are_indexed_in_a_fixed_order)
 	ary_ranges_release(&none);
 }
 
-TEST(shorten_and_expand_report_out_of_memory)
+TEST(brace_compression_and_expansion_of_a_prefix_list_report_out_of_memory)
 {
 	char *token = jwt_with(CLAIMS);
 	bool has_failed = true;

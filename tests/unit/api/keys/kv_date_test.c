@@ -129,7 +129,7 @@ TEST(date_and_etag_preconditions_follow_rfc_9110_precedence)
 	}
 }
 
-TEST(response_304_has_the_etag_and_last_modified_only_once_it_is_stable)
+TEST(response_304_has_the_etag_and_has_last_modified_only_after_the_second_of_the_write)
 {
 	static const struct row row = {{{"If-Modified-Since", AFTER}}, 304, 0};
 	struct api_fixture *fixture = *state;

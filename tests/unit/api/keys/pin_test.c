@@ -178,7 +178,7 @@ TEST(fenced_write_also_checks_its_preconditions)
 	}
 }
 
-TEST(write_to_a_lock_key_is_fenced_by_that_lock)
+TEST(write_with_a_lock_id_to_the_dot_lock_key_itself_gets_409_unless_it_holds_the_lock)
 {
 	assert_int_equal(api_put(fixture, "/keys/s.lock?ID=first&fence", FIRST), 409);
 	take();
@@ -188,7 +188,7 @@ TEST(write_to_a_lock_key_is_fenced_by_that_lock)
 	assert_int_equal(api_send(fixture, "PATCH", "/keys/s.lock?ttl=1h&ID=first&fence"), 204);
 }
 
-TEST(key_too_long_for_a_lock_suffix_counts_as_unlocked)
+TEST(key_too_long_to_have_a_dot_lock_key_counts_as_unlocked)
 {
 	const char *const targets[] = {
 		"/keys/0123456789012345678901234567890123456789?ID=a",

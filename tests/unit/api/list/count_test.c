@@ -82,7 +82,7 @@ static void expect_all_bytes(struct api_fixture *fixture, unsigned count)
 	assert_true(expect_text(fixture, "/keys?count&include=bytes", text, NULL) >= STEPS_MAX);
 }
 
-TEST(many_keys_are_counted_in_steps)
+TEST(count_of_many_keys_is_exact_and_yields_to_other_requests_unlike_a_small_one)
 {
 	struct api_fixture *fixture = *state;
 

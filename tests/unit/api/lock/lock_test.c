@@ -190,7 +190,7 @@ static unsigned put_with(struct api_fixture *fixture, const char *target, const 
 	return status;
 }
 
-TEST(put_over_a_lock_keeps_the_lock_marker)
+TEST(lock_overwritten_by_a_plain_put_stays_a_lock_until_it_is_released)
 {
 	char etag[32];
 
@@ -214,7 +214,7 @@ TEST(put_over_a_lock_keeps_the_lock_marker)
 	assert_false(is_marked(*state, "/keys/a.lock"));
 }
 
-TEST(metadata_without_space_for_the_lock_marker_gets_431)
+TEST(lock_request_gets_431_if_its_metadata_leaves_no_room_for_the_lock_flag)
 {
 	struct api_fixture *fixture = *state;
 	static char text[4080];
@@ -318,7 +318,7 @@ TEST(renewal_that_races_with_a_release_gets_409_and_leaves_no_lock)
 	expect(*state, "GET /keys/a.lock", NULL, 404, "");
 }
 
-TEST(lock_marker_is_inherited_from_the_value_at_commit_time)
+TEST(put_to_a_dot_lock_key_stores_a_lock_only_if_it_replaces_a_lock_at_commit_time)
 {
 	struct rival rival = {.fixture = *state, .method = "PUT", .body = "rival", .left = 1};
 
@@ -334,7 +334,7 @@ static void write_the_file(void *context)
 	assert_in_range(api_put(context, "/keys/Gemfile.lock", "theirs"), 201, 204);
 }
 
-TEST(plain_put_to_a_lock_suffixed_key_succeeds_despite_racing_writes)
+TEST(plain_put_to_a_key_that_ends_in_dot_lock_succeeds_despite_racing_writes)
 {
 	struct api_request request;
 

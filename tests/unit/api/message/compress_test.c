@@ -209,7 +209,7 @@ TEST_WITH(disabled_compression_leaves_the_body_unchanged, NULL, NULL)
 }
 
 /* There are more literals than slots for them. The others are sent uncompressed. */
-TEST_WITH(static_bodies_beyond_the_cache_slots_are_sent_uncompressed, NULL, NULL)
+TEST_WITH(static_bodies_are_sent_uncompressed_once_the_gzip_cache_is_full, NULL, NULL)
 {
 	static char bodies[ARY_COMPRESSED_LITERALS_MAX + 2][100];
 	struct ary_compressor encoding;

@@ -262,7 +262,7 @@ TEST(slow_failover_cancels_the_write_of_a_disconnected_client)
 	close(ends[1]);
 }
 
-TEST(write_pings_first_only_if_one_of_several_addresses_was_long_silent)
+TEST(proxy_pings_before_a_write_only_if_the_shard_has_several_nodes_and_was_long_silent)
 {
 	ask_shard(ARY_PUT, (struct ary_placement){.at = ary_bytes_of("http://c")});
 	ask(ARY_GET);
@@ -337,7 +337,7 @@ TEST(head_fails_over_although_the_error_has_no_body)
 	assert_string_equal(ask(ARY_HEAD), "ab");
 }
 
-TEST(each_attempt_sends_the_shard_id_and_the_base_path_of_its_address)
+TEST(each_attempt_sends_the_shard_id_and_the_url_path_prefix_of_its_address)
 {
 	struct ary_placement nameless = {.at = ary_bytes_of("http://c")};
 

@@ -479,7 +479,7 @@ TEST(proxied_bulk_upload_gets_outcome_unknown_if_its_permissions_change)
 }
 
 /* ary_api_begin replaces the grant of the call, and the upstream thread reads the old one. */
-TEST(proxied_long_poll_holds_its_original_grant_across_a_token_reload)
+TEST(proxied_long_poll_keeps_its_original_permissions_allocated_across_a_token_reload)
 {
 	const struct ary_field field = ary_field_of(ary_bytes_of("Prefer"), ary_bytes_of("wait=5"));
 	struct api_request request;

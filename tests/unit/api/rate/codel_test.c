@@ -65,7 +65,7 @@ TEST(overload_first_drops_abandoned_requests_and_then_all_late_ones)
 	assert_int_equal(run(1, ARY_CODEL_TARGET_MS + 1, false), ARY_CODEL_DROP);
 }
 
-TEST(dropping_abandoned_requests_counts_toward_the_overload_time)
+TEST(requests_abandoned_by_their_clients_make_load_shedding_start_sooner)
 {
 	int dropped = 0;
 

@@ -215,7 +215,7 @@ static void use_up_allowance(void *context)
 	expect_allowance(100);
 }
 
-TEST(batch_is_refused_if_the_allowance_ran_out_while_it_arrived)
+TEST(transaction_gets_429_if_the_rate_limit_is_used_up_while_its_body_arrives)
 {
 	begin_changes("[", 5000, ",", "]");
 	request.before_launch = use_up_allowance;

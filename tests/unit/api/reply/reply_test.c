@@ -76,7 +76,7 @@ static bool is_refusal(struct ary_bytes body)
 	return result;
 }
 
-TEST(error_body_with_partial_work_does_not_prove_that_nothing_was_written)
+TEST(error_body_with_a_line_or_deleted_count_does_not_prove_that_nothing_was_written)
 {
 	static const char *const others[] = {
 		"{\"type\":\"/problems/no-space\",\"line\":2}",

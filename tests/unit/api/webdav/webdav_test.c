@@ -35,7 +35,7 @@ TEST(propfind_gets_404_and_mkcol_gets_201)
 	api_request_release(&request);
 }
 
-TEST(token_for_a_longer_prefix_may_access_parent_folders)
+TEST(token_that_may_write_a_subfolder_may_propfind_and_mkcol_its_parent_folder)
 {
 	api_rows_allow(*state, "write", "a/b/");
 	API_EXPECT(*state, {"PROPFIND", "/keys/a/", 404, NULL, API_TOKEN},

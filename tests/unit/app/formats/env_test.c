@@ -84,7 +84,7 @@ TEST(backslash_escapes_are_decoded_only_in_double_quotes)
 	READS("A=\"\\n\\r\\t\\\"\\\\n\"\nB='\\n'", "A", "\n\r\\t\\\"\\\n", "B", "\\n");
 }
 
-TEST(escaped_quote_ends_the_value_unless_a_later_quote_can)
+TEST(backslash_before_a_quote_escapes_it_only_if_a_later_quote_can_end_the_value)
 {
 	READS("A='C:\\'\nB='D:\\'", "A", "C:\\", "B", "D:\\");
 	READS("A='b\\'\nc'", "A", "b\\'\nc");

@@ -35,7 +35,7 @@ TEST(shard_move_cuts_over_after_two_copy_rounds_without_progress)
 	assert_int_equal(choose_after((uint64_t[]){4000, 3000, 30000, 0}), ARY_PACE_GIVE_AWAY);
 }
 
-TEST(shard_move_gives_up_if_its_write_pause_exceeds_the_limit)
+TEST(shard_move_gives_up_if_its_write_pause_exceeds_the_time_limit)
 {
 	struct ary_pace pace = {.pause_ms_max = PAUSE_MS_MAX};
 

@@ -48,7 +48,7 @@ TEST(budgets_match_the_expected_values_for_each_memory_limit)
 	}
 }
 
-TEST(resident_memory_ceiling_exceeds_the_limit_only_for_an_oversized_index)
+TEST(resident_memory_ceiling_exceeds_the_memory_limit_only_for_an_oversized_index)
 {
 	static const uint64_t rows[][3] = {{64, 0, 55},
 					   {64, 34, 55},

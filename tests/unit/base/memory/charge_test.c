@@ -8,7 +8,7 @@
 
 #define MIB (UINT64_C(1) << 20)
 
-TEST(charge_is_granted_up_to_its_overdraft_limit_and_busy_one_byte_above)
+TEST(request_may_exceed_the_memory_budget_by_a_bounded_amount_only_if_nearly_alone)
 {
 	static const struct {
 		uint64_t max, others, body, most;

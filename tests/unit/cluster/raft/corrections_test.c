@@ -48,7 +48,7 @@ TEST(follower_reports_its_commit_index)
 	ary_raft_stop(raft);
 }
 
-TEST(entries_stay_committed_after_a_heartbeat_at_an_earlier_seq)
+TEST(entries_stay_committed_after_a_heartbeat_at_an_earlier_log_index)
 {
 	struct stub_node node = {.term = 1, .last = 10, .committed = 10};
 	struct ary_raft *raft = stub_driver_start(&node, ARY_MEMBER_VOTER);

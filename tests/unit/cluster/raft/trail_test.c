@@ -119,7 +119,7 @@ TEST(only_a_follower_that_lacks_a_trimmed_entry_gets_a_snapshot)
 	assert_true(gets_snapshot(1000, 500, 499));
 }
 
-TEST(raft_start_refuses_inconsistent_base_commit_and_last_indexes)
+TEST(raft_start_refuses_inconsistent_snapshot_commit_and_last_indexes)
 {
 	static const struct ary_term_run run = {.first = 2, .term = 1};
 	static const struct ary_replicated_log logs[] = {

@@ -193,7 +193,7 @@ TEST(copy_from_an_older_version_works_without_resume_support)
 	assert_int_equal(receiver.total_bytes, 0);
 }
 
-TEST(mismatched_files_are_deleted_before_the_first_write)
+TEST(snapshot_receiver_frees_the_space_of_files_that_the_sender_lacks_before_writing)
 {
 	target.volume_bytes = segments[0].bytes + segments[1].bytes;
 	hold(2, target.volume_bytes, 0);
@@ -216,7 +216,7 @@ static enum sim_verdict fail_call(void *context, struct sim_call *call)
 	return SIM_FAIL_IO;
 }
 
-TEST(a_copy_resumes_after_a_failure_or_a_power_cut_at_any_call)
+TEST(snapshot_transfer_resumes_after_a_failure_or_a_power_cut_at_any_io_call)
 {
 	struct failure failure = {.random = {number_from("ARYAVARTH_SEED", 1)}};
 

@@ -113,7 +113,7 @@ static void put_node(void)
 	PUT_LOG("0.log", LOG(1, 0, 1), SET(2), TERM(3, 2), MARK(3, 3), SET(4), SET(5));
 }
 
-TEST(tail_is_restored_into_a_new_segment_after_a_sealed_one)
+TEST(repair_restores_saved_entries_into_a_new_segment_if_the_last_one_is_sealed)
 {
 	put_node();
 	assert_int_equal(keep(3), 4);
@@ -123,7 +123,7 @@ TEST(tail_is_restored_into_a_new_segment_after_a_sealed_one)
 }
 
 /* The first node of a cluster may merge its segments before there has been a leader. */
-TEST(tail_of_the_first_term_is_restored_without_a_term_record)
+TEST(repair_restores_saved_entries_of_the_first_term_although_no_record_names_that_term)
 {
 	PUT_LOG("0.log", LOG(1, 0, 1), SET(2), MARK(2, 2), SET(3));
 	assert_int_equal(keep(2), 3);
@@ -132,7 +132,7 @@ TEST(tail_of_the_first_term_is_restored_without_a_term_record)
 	ASSERT_LOG("1.log", LOG(2, 1, 1), SET(3));
 }
 
-TEST(nothing_is_appended_to_a_copy_that_already_has_the_tail)
+TEST(repair_appends_no_saved_entry_to_a_snapshot_that_already_has_them_all)
 {
 	put_node();
 	/* Records that are not known to be committed are kept, because they show who was the
@@ -143,7 +143,7 @@ TEST(nothing_is_appended_to_a_copy_that_already_has_the_tail)
 	ASSERT_LOG("0.log", LOG(1, 0, 1), SET(2), TERM(3, 2), SET(4), SET(5), SET(6), MARK(6, 6));
 }
 
-TEST(copy_that_ends_before_the_kept_tail_is_refused)
+TEST(repair_refuses_a_snapshot_that_ends_before_the_saved_local_entries_begin)
 {
 	PUT_LOG("0.log", LOG(1, 0, 1), SET(2), TERM(3, 2), SET(4), SET(5), MARK(5, 5));
 	assert_int_equal(keep(9), 5);
@@ -155,7 +155,7 @@ TEST(copy_that_ends_before_the_kept_tail_is_refused)
 }
 
 /* A compaction has dropped seq 5. */
-TEST(copy_that_lacks_a_compacted_last_record_is_refused)
+TEST(repair_refuses_a_snapshot_that_lacks_the_last_local_entry_if_that_was_compacted)
 {
 	const struct ary_surviving_tail surviving_tail = {.first = 5, .last = 5, .committed = 5};
 	struct ary_surviving_tail kept;
@@ -180,7 +180,7 @@ TEST(copy_that_lacks_a_compacted_last_record_is_refused)
 
 /* Another node has been the leader since, and did not have seq 4. After that leader's records, seq
  * 5 would seem to be of its term. */
-TEST(records_overwritten_by_a_later_leader_are_not_restored)
+TEST(repair_drops_saved_entries_that_a_later_leader_has_overwritten)
 {
 	put_node();
 	assert_int_equal(keep(4), 4);
@@ -189,7 +189,7 @@ TEST(records_overwritten_by_a_later_leader_are_not_restored)
 	ASSERT_LOG("0.log", LOG(1, 0, 1), SET(2), TERM(3, 2), TERM(4, 3), MARK(4, 4));
 }
 
-TEST(an_unfinished_batch_is_not_kept)
+TEST(repair_does_not_save_the_entries_of_an_unfinished_transaction)
 {
 	struct ary_surviving_tail surviving_tail;
 
@@ -204,7 +204,7 @@ TEST(an_unfinished_batch_is_not_kept)
 }
 
 /* In segments from before the cluster, lines without data have seqs of their own. */
-TEST(tail_is_restored_in_a_store_that_predates_the_cluster)
+TEST(repair_restores_saved_entries_in_a_store_that_predates_the_cluster)
 {
 	PUT_LOG("0.log",
 		"{\"seq\":1,\"time\":1,\"cmd\":\"Log\",\"version\":1,\"log\":0,"
@@ -218,7 +218,7 @@ TEST(tail_is_restored_in_a_store_that_predates_the_cluster)
 }
 
 /* Nobody can tell whether seq 5 follows what the others have now. */
-TEST(gap_after_the_commit_index_makes_the_tail_incomplete)
+TEST(repair_detects_a_lost_entry_after_the_commit_index)
 {
 	struct ary_surviving_tail surviving_tail;
 
@@ -234,7 +234,7 @@ static void put_node_with_jump(void)
 		SET(5000000001));
 }
 
-TEST(kept_revision_jump_is_appended_to_the_copy)
+TEST(repair_appends_a_saved_entry_that_skips_revisions_to_the_snapshot)
 {
 	put_node_with_jump();
 	assert_int_equal(keep(3), 4);
@@ -246,7 +246,7 @@ TEST(kept_revision_jump_is_appended_to_the_copy)
 		   SET(5000000001));
 }
 
-TEST(repair_does_not_duplicate_a_revision_jump_in_the_log_copied_from_a_peer)
+TEST(repair_does_not_duplicate_an_entry_that_skips_revisions_if_the_snapshot_has_it)
 {
 	put_node_with_jump();
 	assert_int_equal(keep(5000000000), 4);
@@ -257,7 +257,7 @@ TEST(repair_does_not_duplicate_a_revision_jump_in_the_log_copied_from_a_peer)
 }
 
 /* The next leader lacked the Jump, and has used a seq of its gap. */
-TEST(revision_jump_overwritten_by_a_later_leader_is_not_restored)
+TEST(repair_drops_a_saved_entry_that_skips_revisions_if_a_later_leader_overwrote_it)
 {
 	put_node_with_jump();
 	assert_int_equal(keep(4), 4);
@@ -267,7 +267,7 @@ TEST(revision_jump_overwritten_by_a_later_leader_is_not_restored)
 }
 
 /* The next leader has jumped to the same seq. */
-TEST(records_are_not_restored_after_the_jump_of_another_leader)
+TEST(repair_drops_saved_entries_if_a_later_leader_skipped_to_the_same_revision)
 {
 	put_node_with_jump();
 	assert_int_equal(keep(5000000000), 4);
@@ -277,7 +277,7 @@ TEST(records_are_not_restored_after_the_jump_of_another_leader)
 		   MARK(5000000000, 5000000000));
 }
 
-TEST(lost_record_around_a_jump_makes_the_tail_incomplete)
+TEST(repair_detects_a_lost_entry_before_at_or_after_a_deliberate_revision_gap)
 {
 	static const char *const damaged[][LINES_MAX] = {
 		{LOG(1, 0, 1), SET(2), MARK(2, 2), JUMP(5000000000, 3), SET(5000000001)},
@@ -295,7 +295,7 @@ TEST(lost_record_around_a_jump_makes_the_tail_incomplete)
 }
 
 /* A compaction makes a segment shorter than WATERMARK says. */
-TEST(compacted_last_segment_leaves_the_tail_complete)
+TEST(repair_does_not_mistake_a_compacted_last_segment_for_lost_entries)
 {
 	struct ary_surviving_tail surviving_tail;
 
@@ -307,7 +307,7 @@ TEST(compacted_last_segment_leaves_the_tail_complete)
 }
 
 /* Each bit is flipped, and the file is cut off at each byte, also between two lines. */
-TEST(any_bit_flip_or_truncation_of_the_kept_file_is_detected)
+TEST(any_bit_flip_or_truncation_of_the_file_of_entries_saved_for_a_repair_is_detected)
 {
 	struct ary_surviving_tail kept;
 
@@ -348,7 +348,7 @@ static enum ary_status keep_and_add(unsigned long n, bool *has_failed_out)
 	return status;
 }
 
-TEST(keep_and_restore_report_out_of_memory)
+TEST(saving_and_restoring_local_entries_for_a_repair_report_out_of_memory)
 {
 	unsigned long n = 0;
 	bool has_failed = true;

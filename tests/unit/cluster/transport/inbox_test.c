@@ -114,7 +114,7 @@ TEST(votes_new_terms_and_membership_changes_are_not_merged_or_reordered)
 }
 
 /* A Jump has one line, but its `count` is the distance in seqs. */
-TEST(revision_jump_is_not_merged)
+TEST(append_that_skips_revisions_is_not_merged_with_its_neighbours)
 {
 	const uint64_t seq = 5 + ARY_SEQ_JUMP_MIN;
 	struct ary_inbound_message *jump = make(5, 1, 3);
@@ -134,7 +134,7 @@ TEST(revision_jump_is_not_merged)
 
 /* A node makes a commit hint when it learns the commit index in another way than by
  * AppendEntries. */
-TEST(merging_a_commit_hint_loses_no_entries)
+TEST(commit_index_update_between_two_appends_is_merged_without_losing_entries)
 {
 	struct ary_inbound_message *hint = make(20, 0, 20);
 
@@ -236,7 +236,7 @@ TEST(pings_between_appends_are_merged_into_them_with_their_flags)
 	ary_inbox_finish(&inbox, all);
 }
 
-TEST(ping_is_not_merged_with_a_commit_hint)
+TEST(heartbeat_is_not_merged_with_a_locally_generated_commit_index_update)
 {
 	struct ary_inbound_message *hint = make(9, 0, 9);
 

@@ -524,7 +524,7 @@ TEST(adding_a_peer_to_a_full_table_fails_until_another_is_removed)
 	ary_peers_stop(node.peers);
 }
 
-TEST(a_peer_is_forgotten_only_when_paused_and_disconnected)
+TEST(peer_is_removed_from_the_table_only_when_paused_and_disconnected)
 {
 	struct node nodes[NODES] = {{.stage = STAGE_NONE}, {.stage = STAGE_NONE}};
 

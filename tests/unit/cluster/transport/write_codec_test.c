@@ -175,7 +175,7 @@ TEST(membership_changes_round_trip)
 	ary_buf_release(&text);
 }
 
-TEST(updates_and_their_results_round_trip)
+TEST(forwarded_merge_patch_and_its_result_round_trip)
 {
 	struct ary_update update = {ARY_UPDATE_MERGE, -5, INT64_MIN, 7, .sets_ttl = true};
 	struct ary_write write = {.op = ARY_WRITE_UPDATE, .update = &update, .ttl_ms = 9};
@@ -212,7 +212,7 @@ TEST(updates_and_their_results_round_trip)
 	ary_buf_release(&text);
 }
 
-TEST(decoder_accepts_an_update_in_a_batch_only_if_one_check_follows_it)
+TEST(decoder_accepts_an_update_in_a_transaction_only_if_a_precondition_check_follows_it)
 {
 	static const struct {
 		enum ary_write_op first, second;
@@ -441,7 +441,7 @@ TEST(result_with_a_wrong_write_count_or_unknown_status_is_refused)
 	ary_buf_release(&text);
 }
 
-TEST(pipeline_position_round_trips)
+TEST(forwarded_write_keeps_its_position_in_an_ordered_series_through_encoding)
 {
 	const struct ary_write write = {.op = ARY_WRITE_SET, .position = 7};
 	struct ary_decoded_write read;

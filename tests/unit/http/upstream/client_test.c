@@ -364,7 +364,7 @@ TEST(body_of_unknown_length_is_streamed_in_chunks)
 	end(&scene);
 }
 
-TEST(long_response_arrives_in_64_kib_parts_and_takes_a_slot_on_low_memory)
+TEST(long_response_arrives_in_64_kib_parts_and_counts_against_a_cap_on_low_memory)
 {
 	struct scene scene;
 	struct ary_upstream_request *outgoing;

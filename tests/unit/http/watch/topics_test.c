@@ -103,7 +103,7 @@ static void leave(struct fixture *fixture, struct model *model)
 	model->topic = NULL;
 }
 
-TEST(key_matches_exactly_the_topics_of_its_prefixes)
+TEST(key_matches_exactly_the_watches_on_itself_and_on_its_prefixes)
 {
 	struct fixture *fixture = calloc(1, sizeof(*fixture));
 

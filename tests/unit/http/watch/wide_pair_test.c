@@ -152,7 +152,7 @@ TEST(watch_keeps_a_small_socket_buffer)
 	leave(watch, 0);
 }
 
-TEST(third_backup_gets_a_large_buffer_only_when_another_disconnects)
+TEST(third_backup_gets_a_large_socket_buffer_only_when_one_of_the_first_two_disconnects)
 {
 	start(TIMEOUT_MS);
 	struct pair first = begin_reply(false);

@@ -43,7 +43,7 @@ static void open_wide(int ends[2])
 	assert_true(ary_buffers_widen_pair(ends[0]));
 }
 
-TEST(one_relay_turn_drains_a_large_socket_buffer)
+TEST(one_tls_relay_call_drains_a_large_socket_buffer_even_on_low_memory)
 {
 	/* The kernel's own overhead counts against the bound, too. */
 	static const char reply[ARY_BUFFERS_WIDE_BYTES / 2];

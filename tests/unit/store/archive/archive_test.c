@@ -313,7 +313,7 @@ TEST(history_survives_the_deletion_of_every_key)
 }
 
 /* The writes after an accident have a tenth of the file system, however large the store was. */
-TEST(mass_delete_stays_in_history_until_later_writes_fill_a_size_margin)
+TEST(mass_delete_stays_in_history_until_later_history_takes_about_a_tenth_of_the_disk)
 {
 	enum { MARGIN_BYTES = 20000 };
 	struct store_test *test = *state;
@@ -409,7 +409,7 @@ TEST(enospc_on_a_write_deletes_the_oldest_archive_file)
 
 /* Without a write in between, a second merge may name its file after the seq up to which the first
  * one lost its lines. */
-TEST(trim_deletes_an_archive_file_that_ends_where_history_starts)
+TEST(archive_file_that_ends_exactly_where_history_starts_is_deleted)
 {
 	struct store_test *test = *state;
 	char names[1][ARY_FILENAME_BYTES];

@@ -147,7 +147,7 @@ static void write_old_seal(struct store_test *test, const struct story *story)
 }
 
 /* Also the Seal, and both while the store is open and before an open. */
-TEST(file_lacking_any_one_line_counts_as_missing)
+TEST(history_starts_after_an_archive_file_that_lacks_any_one_line)
 {
 	struct store_test *test = *state;
 
@@ -161,7 +161,7 @@ TEST(file_lacking_any_one_line_counts_as_missing)
 	}
 }
 
-TEST(file_lacking_all_records_counts_as_missing)
+TEST(history_starts_after_an_archive_file_that_lacks_all_its_records)
 {
 	struct store_test *test = *state;
 	struct story story = tell_story(test);
@@ -172,7 +172,7 @@ TEST(file_lacking_all_records_counts_as_missing)
 	expect_missing(test, &story);
 }
 
-TEST(file_with_any_damaged_line_counts_as_missing)
+TEST(history_starts_after_an_archive_file_with_any_damaged_line)
 {
 	struct store_test *test = *state;
 
@@ -259,7 +259,7 @@ TEST(versions_after_a_damaged_file_are_still_listed)
 	}
 }
 
-TEST(key_index_build_marks_a_damaged_file_as_missing)
+TEST(history_starts_after_an_archive_file_found_damaged_while_indexing_its_keys)
 {
 	struct store_test *test = *state;
 

@@ -188,7 +188,7 @@ static void check_history(struct model *model)
 	store_history_release(&known);
 }
 
-TEST(history_has_every_change_after_the_horizon_under_random_operations)
+TEST(history_has_every_change_since_its_oldest_revision_under_random_operations)
 {
 	struct model *model = calloc(1, sizeof(*model));
 	struct store_test *test = *state;

@@ -193,7 +193,7 @@ TEST(largest_batch_is_one_group_commit_and_a_larger_is_refused)
 	free(large);
 }
 
-TEST(batched_upload_is_allowed_only_as_one_set_with_one_check)
+TEST(transaction_with_a_chunked_upload_may_add_one_precondition_check_but_no_other_write)
 {
 	struct ary_bytes text = ary_bytes_of("in parts");
 	struct ary_write third = {.op = ARY_WRITE_SET, .key = ary_bytes_of("c")};

@@ -163,7 +163,7 @@ TEST(compaction_ends_the_group_commit_wait_for_more_writes)
 	assert_int_equal(write->status, ARY_OK);
 }
 
-TEST(close_ends_the_wait_and_commits_the_pending_write)
+TEST(close_ends_the_group_commit_delay_and_commits_the_pending_write)
 {
 	store_peers();
 	const struct ary_write *write = submit_one();
@@ -199,7 +199,7 @@ TEST(group_commit_without_fsync_does_not_wait_for_more_writes)
 	expect_no_wait("alone");
 }
 
-TEST(zero_gather_time_commits_without_waiting_for_more_writes)
+TEST(group_commit_delay_of_zero_commits_without_waiting_for_more_writes)
 {
 	store.options.gather_us_max = 0;
 	store_peers();

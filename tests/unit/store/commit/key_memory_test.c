@@ -82,7 +82,7 @@ TEST(store_at_its_memory_limit_refuses_only_new_keys_until_deletes)
 	assert_in_range(fill(count, (struct ary_write){.op = ARY_WRITE_SET}) - count, 15, 22);
 }
 
-TEST(ttls_may_exceed_the_memory_limit_by_half_the_margin_and_locks_by_all)
+TEST(ttls_may_exceed_the_key_memory_limit_slightly_and_locks_by_twice_as_much)
 {
 	struct ary_buf meta = {0};
 	int count = open_full();
@@ -97,7 +97,7 @@ TEST(ttls_may_exceed_the_memory_limit_by_half_the_margin_and_locks_by_all)
 	ary_buf_release(&meta);
 }
 
-TEST(undo_may_restore_keys_over_the_memory_limit_up_to_150_percent_of_the_margin)
+TEST(undo_may_restore_deleted_keys_slightly_beyond_the_key_memory_limit)
 {
 	int count = open_full();
 
@@ -130,7 +130,7 @@ TEST(import_at_the_memory_limit_adds_about_as_many_keys_as_it_deletes)
 	ary_buf_release(&lines);
 }
 
-TEST(transaction_at_the_limit_may_rename_a_key_but_not_add_one)
+TEST(transaction_at_the_memory_limit_may_rename_a_key_but_not_add_one)
 {
 	char old[KEY_BYTES + 1];
 	int count = open_full();
@@ -160,7 +160,7 @@ TEST(store_over_its_memory_limit_opens_with_all_keys_and_accepts_some_ttls)
 	store_test_remove(&test, name(0));
 }
 
-TEST(cache_at_the_limit_evicts_its_oldest_keys)
+TEST(cache_at_the_memory_limit_evicts_its_oldest_keys)
 {
 	test.options.cache_bytes = 1 << 30;
 	test.options.history_ms = 0;

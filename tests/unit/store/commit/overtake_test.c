@@ -105,7 +105,7 @@ TEST(small_write_does_not_overtake_a_large_write_of_the_same_key)
 	assert_string_equal(commit("a BCcx"), "axBCc");
 }
 
-TEST(write_does_not_overtake_an_earlier_check_of_its_key)
+TEST(write_does_not_overtake_an_earlier_transaction_with_a_precondition_on_its_key)
 {
 	struct ary_write check = {.op = ARY_WRITE_CHECK, .key = ary_bytes_of("x")};
 
@@ -114,7 +114,7 @@ TEST(write_does_not_overtake_an_earlier_check_of_its_key)
 	assert_string_equal(commit("a Bxy"), "ayBx");
 }
 
-TEST(small_write_does_not_overtake_a_large_write_of_the_same_pipeline)
+TEST(small_write_does_not_overtake_a_large_write_of_the_same_ordered_series)
 {
 	writes[2].position = 1;
 	writes[3].position = 2;

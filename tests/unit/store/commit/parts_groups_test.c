@@ -84,7 +84,7 @@ TEST(upload_parts_share_one_group_commit_if_there_are_no_small_writes)
 	ary_upload_close(named);
 }
 
-TEST(parts_commit_one_at_a_time_after_recent_small_writes)
+TEST(upload_parts_commit_one_at_a_time_after_recent_small_writes)
 {
 	write_batch_add(batch, "small", "value");
 	add_parts(0, PARTS);
@@ -95,7 +95,7 @@ TEST(parts_commit_one_at_a_time_after_recent_small_writes)
 	assert_int_equal(groups_of(batch->count - 1 - PARTS), 2);
 }
 
-TEST(slow_fsync_puts_more_parts_in_a_group)
+TEST(slow_fsync_puts_more_upload_parts_in_one_group_commit)
 {
 	sync_ns = SLOW_NS;
 	for (int i = 0; i < LEARN; i++)

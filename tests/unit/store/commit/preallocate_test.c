@@ -79,7 +79,7 @@ TEST(preallocated_space_never_exceeds_its_setting_as_the_segment_grows)
 	store_test_expect(&store, "k", "some value");
 }
 
-TEST(preallocated_space_is_not_a_torn_tail_after_a_kill)
+TEST(preallocated_space_does_not_count_as_a_torn_write_after_a_kill)
 {
 	store_test_open(&store);
 	store_test_fill(&store, 5);
@@ -123,7 +123,7 @@ TEST(preallocation_stops_at_the_rotation_size)
 	assert_int_equal(size, 1000);
 }
 
-TEST(large_group_does_not_preallocate)
+TEST(large_write_triggers_no_preallocation_of_the_segment)
 {
 	static char value[LONG_BYTES + 1];
 

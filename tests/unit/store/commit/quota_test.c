@@ -48,7 +48,7 @@ TEST(expired_keys_do_not_count_against_the_key_quota)
 	ary_buf_release(&rules);
 }
 
-TEST(write_must_fit_size_and_key_quota_of_one_rule_in_each_rule_set)
+TEST(write_must_fit_the_value_size_and_key_count_of_one_rule_in_each_set_of_quota_rules)
 {
 	struct store_test *test = *state;
 	struct ary_buf rules = {0};

@@ -74,7 +74,7 @@ static void submit_others(struct ary_write *write)
 	note_done(write);
 }
 
-TEST(write_queued_before_a_shard_move_commits_before_its_seq_jump)
+TEST(write_queued_before_a_shard_move_commits_before_the_move_skips_revisions)
 {
 	const struct ary_placement_step first = begin_step("a/", 0);
 	const struct ary_placement_step jumping = begin_step("b/", MOVE);

@@ -51,12 +51,12 @@ static void run_seq_after(struct store_test *test, enum ary_durability mode, boo
 	ary_buf_release(&log);
 }
 
-TEST(seq_jumps_after_a_crash_in_mode_never)
+TEST(revision_skips_far_ahead_after_a_crash_with_durability_never)
 {
 	run_seq_after(*state, ARY_DURABILITY_NEVER, false);
 }
 
-TEST(seq_jumps_after_a_crash_in_mode_interval)
+TEST(revision_skips_far_ahead_after_a_crash_with_durability_interval)
 {
 	struct store_test *test = *state;
 
@@ -64,18 +64,18 @@ TEST(seq_jumps_after_a_crash_in_mode_interval)
 	run_seq_after(test, ARY_DURABILITY_INTERVAL, false);
 }
 
-TEST(seq_does_not_jump_after_a_clean_close)
+TEST(revision_does_not_skip_ahead_after_a_clean_close)
 {
 	run_seq_after(*state, ARY_DURABILITY_NEVER, true);
 }
 
-TEST(seq_does_not_jump_after_a_crash_in_mode_always)
+TEST(revision_does_not_skip_ahead_after_a_crash_with_durability_always)
 {
 	run_seq_after(*state, ARY_DURABILITY_ALWAYS, false);
 }
 
 /* What a power failure takes back under `never` may have been handed out. */
-TEST(seq_lost_with_the_tail_is_never_used_again)
+TEST(revisions_of_unsynced_writes_lost_in_a_crash_are_never_used_again)
 {
 	struct store_test *test = *state;
 
@@ -98,7 +98,7 @@ TEST(seq_lost_with_the_tail_is_never_used_again)
 
 /* Lines after a damaged one are cut off with it. A watcher that has read up to the seq of a start
  * must get every later change. */
-TEST(restarts_without_a_write_jump_to_the_same_seq)
+TEST(repeated_crash_restarts_without_a_write_skip_ahead_to_the_same_revision)
 {
 	struct store_test *test = *state;
 
@@ -131,7 +131,7 @@ TEST(restarts_without_a_write_jump_to_the_same_seq)
 }
 
 /* If not, a follower would wait for a number that no line has. */
-TEST(seq_stays_above_the_purged_seq_after_crash_compaction_and_restart)
+TEST(revision_is_not_below_the_compacted_revision_after_crash_compaction_and_restart)
 {
 	struct store_test *test = *state;
 
@@ -154,7 +154,7 @@ TEST(seq_stays_above_the_purged_seq_after_crash_compaction_and_restart)
 	assert_true(store_test_set(test, "new", "1") > purged);
 }
 
-TEST(lost_seqs_are_not_reused_after_a_change_of_durability_mode)
+TEST(lost_revisions_are_not_reused_after_a_change_of_durability_mode)
 {
 	struct store_test *test = *state;
 
@@ -189,7 +189,7 @@ static uint64_t restore(struct store_test *test, const char *key, uint64_t sourc
 	return write.seq;
 }
 
-TEST(restore_jumps_far_beyond_the_source_seq)
+TEST(restore_continues_at_a_revision_far_above_those_of_the_backup)
 {
 	struct store_test *test = *state;
 	const uint64_t source = 1000;
@@ -216,7 +216,7 @@ TEST(restore_jumps_far_beyond_the_source_seq)
 	store_test_expect(test, "e", "restored");
 }
 
-TEST(restore_retried_after_enospc_still_makes_the_seq_jump)
+TEST(restore_retried_after_enospc_still_forces_earlier_watchers_to_resync)
 {
 	struct store_test *test = *state;
 	struct ary_write write = {.op = ARY_WRITE_SET,
@@ -235,7 +235,7 @@ TEST(restore_retried_after_enospc_still_makes_the_seq_jump)
 }
 
 /* A power failure took the Mark of the jump, and left the line behind it. */
-TEST(restore_retried_after_a_torn_write_still_makes_the_seq_jump)
+TEST(restore_retried_after_a_torn_write_still_forces_earlier_watchers_to_resync)
 {
 	struct store_test *test = *state;
 
@@ -253,7 +253,7 @@ TEST(restore_retried_after_a_torn_write_still_makes_the_seq_jump)
 	assert_int_equal(test->store->purged_seq, first);
 }
 
-TEST(restore_with_a_huge_source_seq_makes_one_capped_seq_jump)
+TEST(restore_of_a_huge_revision_skips_ahead_once_and_by_a_capped_amount)
 {
 	struct store_test *test = *state;
 
@@ -267,7 +267,7 @@ TEST(restore_with_a_huge_source_seq_makes_one_capped_seq_jump)
 	assert_int_equal(restore(test, "c", last), last + 1);
 }
 
-TEST(a_log_that_has_used_the_last_seq_refuses_writes)
+TEST(a_log_that_has_used_the_last_revision_refuses_writes)
 {
 	struct store_test *test = *state;
 	struct ary_buf line = {0};
@@ -293,7 +293,7 @@ TEST(a_log_that_has_used_the_last_seq_refuses_writes)
 }
 
 /* A refused write has no effect, on the numbers neither. */
-TEST(restore_with_a_failed_precondition_makes_no_seq_jump)
+TEST(restore_with_a_failed_precondition_skips_no_revisions)
 {
 	struct store_test *test = *state;
 	struct ary_write write = {

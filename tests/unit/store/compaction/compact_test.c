@@ -89,7 +89,7 @@ TEST(compaction_keeps_the_revision_of_each_key)
 	assert_true(store_test_set(&store, "next", "1") > last);
 }
 
-TEST(compacted_segment_has_a_base_header_the_live_records_and_a_seal)
+TEST(compacted_segment_has_a_header_the_live_records_and_a_footer_but_no_tombstone)
 {
 	char text[64];
 

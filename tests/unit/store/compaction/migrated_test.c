@@ -154,7 +154,7 @@ static void expect_versions(const char *key, const char *expected)
 	ary_history_close(history);
 }
 
-TEST(value_moved_to_another_shard_is_not_archived_but_its_batch_peer_is)
+TEST(value_moved_to_another_shard_is_not_archived_but_the_rest_of_its_transaction_is)
 {
 	struct ary_write other = {.op = ARY_WRITE_SET,
 				  .key = ary_bytes_of("q"),
@@ -197,7 +197,7 @@ TEST(large_value_moved_to_another_shard_takes_no_archive_space)
 	expect_at("q", before, ARY_OK, "old");
 }
 
-TEST(parts_moved_to_another_shard_are_not_archived_across_several_merges)
+TEST(large_value_moved_to_another_shard_is_not_archived_even_if_it_spans_several_merges)
 {
 	struct ary_upload *upload = large_begin(test.store);
 

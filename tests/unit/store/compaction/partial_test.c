@@ -169,7 +169,7 @@ static uint64_t find_cleaned(void)
 
 /* After a crash under `never` the numbers jump; no line has such a number before the next write,
  * and after another crash before it, later writes may have lower ones. */
-TEST(merge_after_a_crash_records_a_cleaned_seq_below_the_next_write)
+TEST(compaction_after_a_crash_claims_to_cover_no_revision_that_a_later_write_gets)
 {
 	store_test_close(&store);
 	store.options.durability = ARY_DURABILITY_NEVER;
@@ -203,7 +203,7 @@ static int last_log(void)
 /* A merge has dropped a value because of a later line, and that line is lost with the end of the
  * last segment. If the merge did not state this dependency, the key would be gone as if it had been
  * removed. */
-TEST(loss_of_records_that_a_merge_depends_on_fails_the_open)
+TEST(open_fails_if_the_log_lost_the_overwrites_for_which_compaction_dropped_old_values)
 {
 	const char *words[3] = {"took those up to seq", "lines after it are gone", NULL};
 	char name[LOGS_NAME_BYTES];

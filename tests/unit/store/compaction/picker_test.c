@@ -126,7 +126,7 @@ TEST(picker_chooses_the_segments_worth_merging)
 	}
 }
 
-TEST(planned_merge_counts_live_values_and_retained_tombstones_as_kept)
+TEST(estimated_size_of_a_merge_includes_live_values_and_retained_tombstones)
 {
 	static const struct ary_picker_segment logs[] = {
 		LOG(900, 100),

@@ -119,7 +119,7 @@ TEST(new_ttls_use_the_corrected_clock_after_a_clock_was_ahead)
 }
 
 /* The lines are synced together with the result of a write that changes nothing. */
-TEST(expiries_made_while_the_clock_was_ahead_advance_the_visible_revision)
+TEST(expiries_made_while_the_clock_was_ahead_advance_the_revision_that_readers_see)
 {
 	struct store_test *test = *state;
 

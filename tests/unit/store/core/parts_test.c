@@ -146,7 +146,7 @@ TEST(log_record_that_reuses_a_finished_upload_id_fails_the_open)
 }
 
 /* The line keeps its place, size, seq and key, and has a valid checksum. */
-TEST(get_reports_corrupt_if_a_record_was_edited_to_refer_to_parts)
+TEST(get_reports_corrupt_if_an_inline_value_was_edited_on_disk_into_a_multipart_one)
 {
 	struct store_test *test = *state;
 	struct ary_buf line = {0};
@@ -210,7 +210,7 @@ TEST(small_value_supports_range_reads)
 	ary_value_release(&value);
 }
 
-TEST(upload_is_invisible_until_its_final_set)
+TEST(multipart_upload_is_invisible_until_it_is_completed)
 {
 	struct store_test *test = *state;
 

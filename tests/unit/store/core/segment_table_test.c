@@ -61,7 +61,7 @@ TEST(empty_table_has_no_segments)
 	assert_int_equal(ary_segment_table_stale_bytes(&logs, UINT64_MAX, NULL), 0);
 }
 
-TEST(segments_are_found_by_slot)
+TEST(each_segment_is_found_by_its_numeric_handle_and_an_unused_handle_finds_none)
 {
 	struct ary_segment_entry *made[MANY];
 
@@ -131,7 +131,7 @@ TEST(table_capacity_shrinks_after_merges)
 	}
 }
 
-TEST(slot_numbers_wrap_and_skip_used_slots)
+TEST(numeric_segment_handles_wrap_around_and_skip_those_in_use)
 {
 	const struct ary_segment_entry *first = append(0);
 	struct ary_segment_entry *merge = ARY_NEW(struct ary_segment_entry);

@@ -169,7 +169,7 @@ static enum ary_status check_merges(size_t last)
 }
 
 /* Segments 1, 2 and 3 are merges. Segment 2 was merged last, and knows the others. */
-TEST(merge_check_reports_corrupt_if_a_segment_is_an_outdated_copy)
+TEST(segment_older_than_the_last_merge_recorded_it_to_be_is_reported_as_corrupt)
 {
 	make_log(0, false);
 	uint64_t first = make_counted(1, 20, 4, 0);
@@ -185,7 +185,7 @@ TEST(merge_check_reports_corrupt_if_a_segment_is_an_outdated_copy)
 	assert_int_equal(check_merges(2), ARY_OK);
 }
 
-TEST(highest_base_segment_makes_lower_segments_obsolete)
+TEST(latest_merge_of_the_whole_log_makes_all_lower_segments_obsolete)
 {
 	struct ary_inventory inventory;
 
@@ -236,7 +236,7 @@ TEST(merged_segment_makes_its_inputs_obsolete)
 }
 
 /* What a merge that is itself left over says counts no more: not its base either. */
-TEST(merge_covered_by_a_later_merge_is_obsolete)
+TEST(merged_segment_is_obsolete_once_a_later_merge_includes_it)
 {
 	struct ary_inventory inventory;
 
@@ -270,7 +270,7 @@ TEST(load_reports_corrupt_for_a_missing_segment_before_a_merged_one)
 }
 
 /* A merge that claims to replace higher segments has no meaning, and stands only for itself. */
-TEST(merged_segment_with_a_base_above_its_number_makes_none_obsolete)
+TEST(merged_segment_that_claims_to_replace_higher_segments_makes_none_obsolete)
 {
 	struct ary_inventory inventory;
 
@@ -289,7 +289,7 @@ TEST(load_reports_corrupt_for_a_gap_in_segment_numbers)
 	expect_corrupt("1.log");
 }
 
-TEST(load_reports_corrupt_for_a_gap_after_a_base_segment)
+TEST(load_reports_corrupt_for_a_missing_segment_after_a_merge_of_the_whole_log)
 {
 	make_log(4, true);
 	make_log(6, false);
@@ -303,7 +303,7 @@ TEST(load_reports_corrupt_for_a_missing_first_segment)
 }
 
 /* A Base line that is damaged, or another segment's, does not count. */
-TEST(load_requires_earlier_segments_if_a_base_header_is_damaged_or_misnumbered)
+TEST(load_requires_earlier_segments_if_a_merged_one_has_a_damaged_or_misnumbered_header)
 {
 	make_log(3, true);
 	file_flip(tmpdir.path, "3.log", 10, 0x01);

@@ -98,7 +98,7 @@ static void expect(uint64_t after, const char *prefix, const char *expected)
 	ary_feed_close(feed);
 }
 
-TEST(feed_of_an_empty_store_sends_only_the_caught_up_mark)
+TEST(feed_of_an_empty_store_sends_only_a_progress_mark)
 {
 	expect(0, "", "mark ");
 }
@@ -153,7 +153,7 @@ TEST(resumed_feed_sends_only_later_changes)
 	expect(after, "", "+c=1 -a mark ");
 }
 
-TEST(resume_from_a_future_seq_gets_a_reset_and_all_keys)
+TEST(resume_from_a_future_revision_gets_a_reset_and_all_keys)
 {
 	uint64_t last = store_test_set(&store, "a", "1");
 	expect(last + 1, "", "reset +a=1 mark ");
@@ -221,7 +221,7 @@ TEST(feed_sends_large_values_replaced_mid_sync_and_ends_at_the_same_revision)
 	ary_feed_close(feed);
 }
 
-TEST(suspended_feed_completes_a_replaced_large_value)
+TEST(feed_paused_inside_a_since_overwritten_large_value_still_sends_all_of_it)
 {
 	struct ary_feed *feed = open_before_large_values();
 
@@ -272,7 +272,7 @@ TEST(feed_stops_at_its_revision_limit_and_resumes_when_it_is_raised)
 
 /* The reader has to search for its position in the log. Some lines are longer than what it reads at
  * once. */
-TEST(resume_finds_any_seq_in_a_long_log)
+TEST(resume_finds_any_revision_in_a_long_log)
 {
 	enum { COUNT = 6000, LONG_EVERY = 1000, LONG_BYTES = 300 * 1024 };
 	static uint64_t seqs[COUNT];

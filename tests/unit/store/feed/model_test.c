@@ -365,17 +365,17 @@ static void run_on(enum ary_feed_path forced)
 	run(wanted_resumptions());
 }
 
-TEST(watcher_of_a_log_scan_matches_the_store_at_each_caught_up_mark)
+TEST(watcher_of_a_log_scan_matches_the_store_at_each_progress_mark)
 {
 	run_on(ARY_FEED_SCAN);
 }
 
-TEST(watcher_reading_by_index_matches_the_store_at_each_caught_up_mark)
+TEST(watcher_reading_by_index_matches_the_store_at_each_progress_mark)
 {
 	run_on(ARY_FEED_INDEX);
 }
 
-TEST(watcher_choosing_scan_or_index_matches_the_store_at_each_caught_up_mark)
+TEST(watcher_choosing_scan_or_index_matches_the_store_at_each_progress_mark)
 {
 	run_on(ARY_FEED_CHEAPER);
 }

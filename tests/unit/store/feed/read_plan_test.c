@@ -175,7 +175,7 @@ TEST(page_cache_miss_enlarges_only_the_next_read)
 	assert_in_range(finish(feed).read_bytes, 0, 64 * 1024);
 }
 
-TEST(only_a_scanning_feed_reports_seqs_left_to_scan)
+TEST(feed_reports_a_backlog_of_revisions_only_if_it_scans_the_log_instead_of_the_index)
 {
 	struct ary_feed_item item;
 
@@ -261,7 +261,7 @@ static struct outcome return_after(uint64_t seq, const char *prefix)
 	return finish(feed);
 }
 
-TEST(a_resume_becomes_a_resync_only_if_allowed_and_far_cheaper)
+TEST(resumed_feed_resends_all_keys_instead_of_changes_only_if_allowed_and_far_cheaper)
 {
 	scatter();
 	fill("tiny/", 1, 1);

@@ -52,7 +52,7 @@ TEST(id_survives_restarts_and_changes_after_an_erase)
 }
 
 /* They may lack changes that a backup has. */
-TEST(segments_without_the_node_file_get_a_new_id)
+TEST(store_that_has_lost_all_files_but_its_segments_gets_a_new_id)
 {
 	struct store_test *test = *state;
 
@@ -171,7 +171,7 @@ TEST(resume_from_a_lost_or_purged_revision_is_refused)
 	expect(test, id, ARY_SEQ_MAX, ARY_OK, "");
 }
 
-TEST(resume_checks_store_id_then_timeline_then_revision)
+TEST(feed_resume_reports_a_wrong_store_before_a_diverged_log_before_a_compacted_revision)
 {
 	struct store_test *test = *state;
 

@@ -125,7 +125,7 @@ static void expect_first_key(struct store_test *test, struct ary_feed *feed, uin
 	assert_int_equal(item.seq, seq);
 }
 
-TEST(scanning_feed_delivers_its_first_key_despite_repeated_tombstone_purges)
+TEST(feed_read_by_log_scan_delivers_its_first_key_despite_repeated_tombstone_purges)
 {
 	struct store_test *test = *state;
 
@@ -139,7 +139,7 @@ TEST(scanning_feed_delivers_its_first_key_despite_repeated_tombstone_purges)
 
 /* The read plan takes more than one call, so each purge discards it. The feed must fall back to
  * the scan. A feed that began with the scan would not pause, because its keys come first. */
-TEST(index_feed_delivers_its_first_key_despite_repeated_tombstone_purges)
+TEST(feed_read_by_index_delivers_its_first_key_despite_repeated_tombstone_purges)
 {
 	struct store_test *test = *state;
 
@@ -170,7 +170,7 @@ TEST(compaction_on_a_full_disk_purges_tombstones_before_retention_ends)
 	assert_int_equal(test->store->purged_seq, removed);
 }
 
-TEST(dropping_the_tombstone_of_a_recreated_key_leaves_the_purged_seq)
+TEST(dropping_the_tombstone_of_a_recreated_key_forces_no_watcher_to_resync)
 {
 	struct store_test *test = *state;
 
@@ -289,7 +289,7 @@ TEST(merge_by_an_older_release_counts_as_purging_all_its_tombstones)
 	assert_int_equal(test->store->purged_seq, sealed);
 }
 
-TEST(crash_that_may_lose_writes_advances_the_purged_seq)
+TEST(crash_that_may_lose_writes_advances_the_oldest_revision_a_watch_can_resume_from)
 {
 	struct store_test *test = *state;
 
@@ -315,7 +315,7 @@ TEST(crash_that_may_lose_writes_advances_the_purged_seq)
 	assert_int_equal(test->store->purged_seq, floor);
 }
 
-TEST(hint_file_preserves_the_purged_seq)
+TEST(hint_file_preserves_the_revision_of_the_last_purged_tombstone)
 {
 	struct store_test *test = *state;
 
@@ -425,7 +425,7 @@ static void step(struct history *history)
 	check(history);
 }
 
-TEST_WITH(every_tombstone_is_retained_or_covered_by_the_purged_seq, NULL, NULL)
+TEST_WITH(every_tombstone_is_retained_unless_watchers_before_it_are_forced_to_resync, NULL, NULL)
 {
 	uint64_t seed = number_from("ARYAVARTH_SEED", (uint64_t)time(NULL));
 

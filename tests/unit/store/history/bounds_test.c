@@ -93,7 +93,7 @@ TEST_WITH(undo_across_many_archive_files_works_under_a_low_descriptor_limit, sto
 	ary_buf_release(&lines);
 }
 
-TEST_WITH(query_fails_as_forgotten_if_compaction_deletes_its_archive_file, store_test_setup,
+TEST_WITH(query_fails_as_history_gone_if_compaction_deletes_its_archive_file, store_test_setup,
 	  store_test_teardown)
 {
 	struct store_test *test = *state;
@@ -131,7 +131,8 @@ static bool always(void *context)
 }
 
 /* Each range reads all changes, and the history thread serves no other query during a call. */
-TEST_WITH(undo_listing_is_paged_by_keys_max, store_test_setup, store_test_teardown)
+TEST_WITH(undo_plan_of_35_keys_takes_four_calls_with_a_limit_of_10_keys_per_call, store_test_setup,
+	  store_test_teardown)
 {
 	struct store_test *test = *state;
 	const struct ary_history_changes_options options = {.when = {true, 0},

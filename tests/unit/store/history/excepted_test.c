@@ -132,7 +132,7 @@ static void expect_empty_archive(struct store_test *test)
 	assert_int_equal(store_test_stats(test).history_since, 0);
 }
 
-TEST_WITH(records_of_an_excepted_prefix_are_not_archived, setup, store_test_teardown)
+TEST_WITH(records_of_a_prefix_excluded_from_history_are_not_archived, setup, store_test_teardown)
 {
 	struct store_test *test = *state;
 
@@ -147,7 +147,8 @@ TEST_WITH(records_of_an_excepted_prefix_are_not_archived, setup, store_test_tear
 	}
 }
 
-TEST_WITH(parts_of_an_excepted_or_abandoned_upload_are_not_archived, setup, store_test_teardown)
+TEST_WITH(upload_that_is_abandoned_or_under_a_no_history_prefix_is_not_archived, setup,
+	  store_test_teardown)
 {
 	struct store_test *test = *state;
 	struct ary_upload *upload = large_begin(test->store);
@@ -195,7 +196,8 @@ TEST_WITH(large_value_read_during_compaction_stays_complete_in_history, setup, s
 	ary_history_close(history);
 }
 
-TEST_WITH(undo_and_export_skip_the_excepted_prefix, setup, store_test_teardown)
+TEST_WITH(undo_and_export_skip_a_prefix_excluded_from_history_and_are_marked_partial, setup,
+	  store_test_teardown)
 {
 	struct store_test *test = *state;
 
@@ -231,7 +233,8 @@ TEST_WITH(undo_and_export_skip_the_excepted_prefix, setup, store_test_teardown)
 	assert_string_equal(get(test, "busy/k", revision(seq)), GONE);
 }
 
-TEST_WITH(export_racing_a_compaction_has_the_excepted_key_or_fails, setup, store_test_teardown)
+TEST_WITH(export_racing_a_compaction_has_the_key_of_a_no_history_prefix_or_fails, setup,
+	  store_test_teardown)
 {
 	struct store_test *test = *state;
 	struct ary_history_changes_options options = {
@@ -242,7 +245,8 @@ TEST_WITH(export_racing_a_compaction_has_the_excepted_key_or_fails, setup, store
 	assert_string_equal(lines(test, options, remove_busy), GONE);
 }
 
-TEST_WITH(ambiguous_read_at_an_unarchived_revision_is_refused, setup, store_test_teardown)
+TEST_WITH(read_at_a_revision_omitted_from_history_is_refused_if_the_value_is_ambiguous, setup,
+	  store_test_teardown)
 {
 	struct store_test *test = *state;
 	struct ary_write second = {.op = ARY_WRITE_SET,
@@ -265,7 +269,7 @@ TEST_WITH(ambiguous_read_at_an_unarchived_revision_is_refused, setup, store_test
 	assert_string_equal(get(test, "ttl", revision(seq)), GONE);
 }
 
-TEST_WITH(read_at_a_time_before_the_restore_of_an_excepted_key_is_refused, setup,
+TEST_WITH(read_at_a_time_before_a_restore_into_a_no_history_prefix_is_refused, setup,
 	  store_test_teardown)
 {
 	struct store_test *test = *state;
@@ -288,7 +292,8 @@ TEST_WITH(read_at_a_time_before_the_restore_of_an_excepted_key_is_refused, setup
 	assert_string_equal(get(test, "quiet", revision(1800000000)), GONE);
 }
 
-TEST_WITH(changing_maximal_except_lists_drops_the_oldest_history, setup, store_test_teardown)
+TEST_WITH(repeatedly_changing_a_maximal_list_of_no_history_prefixes_drops_the_oldest_history, setup,
+	  store_test_teardown)
 {
 	static char list[ARY_EXCEPT_LIST_BYTES_MAX + 2];
 	struct store_test *test = *state;
@@ -320,7 +325,7 @@ TEST_WITH(changing_maximal_except_lists_drops_the_oldest_history, setup, store_t
 	assert_int_equal(ary_except_list_check(list, NULL), ARY_INVALID);
 }
 
-TEST(unparsable_except_field_makes_history_start_at_the_latest_omission)
+TEST(unparsable_record_of_no_history_prefixes_starts_history_at_the_last_omitted_write)
 {
 	static const struct ary_horizons none;
 	struct ary_horizons_update update = {.except_bits = 2};
@@ -359,7 +364,7 @@ static void expect_step(struct store_test *test, const struct step *step, bool i
 	}
 }
 
-TEST_WITH(history_reads_are_correct_or_refused_while_excepted_prefixes_change, setup,
+TEST_WITH(history_reads_are_correct_or_refused_while_the_no_history_prefixes_change, setup,
 	  store_test_teardown)
 {
 	static const char *const lists[] = {NULL, "a/", "a/1,b", "b,a/2,a"};

@@ -145,7 +145,7 @@ TEST(failed_write_stops_the_import_and_names_its_line)
 	store_test_expect(test, "k", NULL);
 }
 
-TEST(import_of_reset_then_mark_deletes_keys_of_the_prefix_not_set_between)
+TEST(import_that_replaces_a_prefix_deletes_the_keys_that_it_did_not_set)
 {
 	struct store_test *test = *state;
 	char key[16];
@@ -272,7 +272,7 @@ static bool allows_all(void *context, struct ary_bytes key)
 	return *is_allowed;
 }
 
-TEST(permission_revoked_between_reset_and_mark_lines_denies_the_deletes)
+TEST(import_that_replaces_a_prefix_deletes_nothing_if_its_permission_is_revoked_midway)
 {
 	struct store_test *test = *state;
 	bool is_allowed = true;
@@ -301,7 +301,7 @@ TEST(permission_revoked_between_reset_and_mark_lines_denies_the_deletes)
 	store_test_expect(test, "a", "1");
 }
 
-TEST(import_keeps_a_key_written_concurrently_between_reset_and_mark_lines)
+TEST(import_that_replaces_a_prefix_keeps_a_key_written_concurrently)
 {
 	struct store_test *test = *state;
 
@@ -348,7 +348,7 @@ TEST(import_keeps_a_key_written_concurrently_between_two_reset_lines)
 	store_test_expect(test, "a2", "1");
 }
 
-TEST(import_of_a_reset_line_without_a_closing_mark_fails_and_deletes_no_key)
+TEST(import_that_replaces_a_prefix_fails_and_deletes_no_key_without_its_end_marker)
 {
 	struct store_test *test = *state;
 

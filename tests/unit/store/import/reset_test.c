@@ -63,7 +63,7 @@ TEST(mid_input_reset_fails_rather_than_delete_a_concurrent_write)
 }
 
 /* A follower gets a Reset at any time. */
-TEST(input_that_began_with_a_reset_accepts_later_resets)
+TEST(import_that_began_by_replacing_a_prefix_may_replace_it_again_later)
 {
 	struct store_test *test = *state;
 

@@ -52,7 +52,7 @@ static void add(struct ary_buf *out, const char *line)
 	assert_true(ary_buf_append(out, ary_bytes_of(line)));
 }
 
-TEST(decreasing_seq_within_a_feed_is_refused)
+TEST(decreasing_revision_within_a_feed_is_refused)
 {
 	struct store_test *test = *state;
 	struct ary_buf text = {0};
@@ -73,7 +73,7 @@ TEST(decreasing_seq_within_a_feed_is_refused)
 	ary_buf_release(&text);
 }
 
-TEST(import_accepts_a_lower_seq_after_a_blank_reset_mark_or_header_line)
+TEST(import_accepts_a_lower_revision_after_a_blank_reset_progress_mark_or_header_line)
 {
 	struct store_test *test = *state;
 	struct ary_buf text = {0};
@@ -119,7 +119,7 @@ TEST(import_refuses_an_older_export_after_a_newer_one_of_the_same_store)
 	ary_buf_release(&text);
 }
 
-TEST(import_accepts_lower_seqs_from_a_different_source_store)
+TEST(import_accepts_lower_revisions_from_a_different_source_store)
 {
 	struct store_test *test = *state;
 	struct ary_buf text = {0};
@@ -145,7 +145,7 @@ TEST(import_accepts_lower_seqs_from_a_different_source_store)
 }
 
 /* A Mark is the last line of a backup, unless somebody has sorted it. */
-TEST(change_older_than_the_preceding_mark_is_refused)
+TEST(change_older_than_the_preceding_progress_mark_is_refused)
 {
 	struct store_test *test = *state;
 	struct ary_buf text = {0};
@@ -159,7 +159,7 @@ TEST(change_older_than_the_preceding_mark_is_refused)
 }
 
 /* A live copy has many Marks, and empty lines while nothing happens. */
-TEST(long_feed_with_many_marks_and_blank_lines_is_accepted)
+TEST(long_feed_with_many_progress_marks_and_blank_lines_is_accepted)
 {
 	struct store_test *test = *state;
 	struct ary_buf text = {0};

@@ -97,7 +97,7 @@ static enum sim_verdict cut_power(void *context, struct sim_call *call)
 	return SIM_DO;
 }
 
-TEST(power_failure_keeps_every_acknowledged_placement)
+TEST(power_failure_keeps_every_acknowledged_step_of_a_shard_move)
 {
 	struct sim_env sim;
 

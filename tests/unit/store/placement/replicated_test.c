@@ -86,7 +86,7 @@ static void expect_away(struct store_test *test)
 	assert_int_equal(ary_placements_check(test->store, ary_bytes_of("q/1")), ARY_OK);
 }
 
-TEST(follower_applies_a_placement_only_after_commit)
+TEST(follower_applies_a_shard_map_change_only_after_commit)
 {
 	found();
 	give_away(&one.test);
@@ -101,7 +101,7 @@ TEST(follower_applies_a_placement_only_after_commit)
 	expect_away(&other.test);
 }
 
-TEST(writing_the_placement_key_does_not_shard_an_unsharded_cluster)
+TEST(writing_the_key_of_the_shard_map_does_not_shard_an_unsharded_cluster)
 {
 	found();
 	store_test_set(&one.test, ARY_PLACEMENT_KEY,
@@ -112,7 +112,7 @@ TEST(writing_the_placement_key_does_not_shard_an_unsharded_cluster)
 	assert_false(ary_placements_exist(other.test.store));
 }
 
-TEST(new_leader_refuses_the_handover_of_an_outdated_copy)
+TEST(new_leader_refuses_to_transfer_ownership_to_a_shard_that_lacks_the_last_change)
 {
 	found();
 	uint64_t move = take(&one.test, ARY_PLACEMENT_HERE, 0, 0).seq;
@@ -125,7 +125,7 @@ TEST(new_leader_refuses_the_handover_of_an_outdated_copy)
 	assert_int_equal(take(&other.test, ARY_PLACEMENT_AWAY, move, copied).status, ARY_OK);
 }
 
-TEST(uncommitted_move_start_truncated_from_the_raft_log_leaves_no_placement)
+TEST(uncommitted_move_start_truncated_from_the_raft_log_leaves_no_shard_map)
 {
 	found();
 	uint64_t seq = ary_visibility_seq(one.test.store);
@@ -140,7 +140,7 @@ TEST(uncommitted_move_start_truncated_from_the_raft_log_leaves_no_placement)
 	expect_away(&one.test);
 }
 
-TEST(sharded_log_has_a_marker_record_or_after_compaction_version_4)
+TEST(log_is_flagged_as_sharded_by_a_record_and_after_compaction_by_its_format_version)
 {
 	found();
 	give_away(&one.test);
@@ -153,7 +153,7 @@ TEST(sharded_log_has_a_marker_record_or_after_compaction_version_4)
 	expect_away(&one.test);
 }
 
-TEST(placements_survive_conversion_to_a_cluster)
+TEST(shard_map_survives_conversion_to_a_cluster)
 {
 	store_test_open(&one.test);
 	give_away(&one.test);
@@ -164,7 +164,7 @@ TEST(placements_survive_conversion_to_a_cluster)
 }
 
 /* Its numbers would be those that clients know from the old owner. */
-TEST(cluster_accepts_a_prefix_only_if_its_seq_is_far_above_the_source)
+TEST(cluster_accepts_a_moved_prefix_only_if_its_revision_is_far_above_the_source_shard)
 {
 	store_test_open(&one.test);
 	assert_int_equal(take(&one.test, ARY_PLACEMENT_COPYING, 5, 0).status, ARY_OK);

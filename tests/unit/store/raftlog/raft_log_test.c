@@ -281,7 +281,7 @@ TEST(new_term_aborts_open_uploads)
 	store_test_expect(&leader.test, "large", NULL);
 }
 
-TEST(follower_fails_to_apply_a_second_set_record_for_the_same_upload)
+TEST(follower_reports_corrupt_if_a_second_key_claims_an_already_completed_upload)
 {
 	struct ary_buf line = {0};
 
@@ -350,7 +350,7 @@ TEST(upload_refuses_writes_after_an_unknown_outcome)
 	node_reopen(&leader);
 }
 
-TEST(drop_record_of_an_upload_is_retried_after_enospc)
+TEST(record_that_aborts_an_upload_is_retried_after_enospc_and_replicated)
 {
 	static const char drop[] = "\"cmd\":\"Drop\"";
 
@@ -418,7 +418,7 @@ static size_t count_jumps(void)
 	return count;
 }
 
-TEST(restore_replicates_exactly_one_seq_jump)
+TEST(restore_replicates_exactly_one_entry_that_skips_beyond_the_revisions_of_the_backup)
 {
 	found();
 	assert_int_equal(node_try_restore(&leader, "a", SOURCE_SEQ), ARY_OK);
@@ -439,7 +439,7 @@ TEST(restore_replicates_exactly_one_seq_jump)
 	assert_int_equal(store_test_set(&other.test, "c", "1"), seq + 3);
 }
 
-TEST(restore_of_a_future_seq_is_refused_if_jumps_are_disabled)
+TEST(restore_of_a_future_revision_is_refused_if_a_member_is_too_old_to_skip_revisions)
 {
 	found();
 	leader.may_jump = false;
@@ -461,7 +461,7 @@ static uint64_t lose_lead_in_jump(void)
 	return leader.sent_last;
 }
 
-TEST(restore_retried_on_a_new_leader_reuses_the_replicated_seq_jump)
+TEST(restore_retried_on_a_new_leader_does_not_skip_revisions_a_second_time)
 {
 	uint64_t jump = lose_lead_in_jump();
 
@@ -474,7 +474,7 @@ TEST(restore_retried_on_a_new_leader_reuses_the_replicated_seq_jump)
 	expect_same();
 }
 
-TEST(truncating_an_uncommitted_seq_jump_resumes_from_the_earlier_seq)
+TEST(truncating_an_uncommitted_entry_that_skips_revisions_resumes_at_the_old_revision)
 {
 	struct ary_replicated_log log;
 
@@ -531,7 +531,7 @@ TEST(term_table_is_trimmed_after_a_merge)
 	expect_few_terms(node_trim_terms(&leader));
 }
 
-TEST(rotation_with_uncommitted_entries_keeps_the_raft_log_base)
+TEST(segment_rotation_with_uncommitted_entries_trims_no_entry_from_the_raft_log)
 {
 	struct ary_replicated_log before;
 	struct ary_replicated_log log;

@@ -57,7 +57,7 @@ TEST(bit_flip_in_a_record_known_to_be_synced_fails_the_open)
 	ary_buf_release(&whole);
 }
 
-TEST(damage_error_names_the_surrounding_seqs)
+TEST(damage_error_names_the_surrounding_revisions)
 {
 	struct store_test *test = *state;
 

@@ -194,7 +194,7 @@ TEST(low_memory_replay_keeps_the_old_value_of_a_key_in_a_torn_batch)
 	store_test_expect(test, "first", "old");
 }
 
-TEST(open_fails_if_the_log_is_truncated_between_lookahead_and_replay)
+TEST(open_fails_if_the_log_is_truncated_between_the_two_passes_of_a_low_memory_replay)
 {
 	struct ary_error err;
 

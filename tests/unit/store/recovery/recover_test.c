@@ -99,7 +99,7 @@ TEST(open_truncates_garbage_after_the_last_record)
 	}
 }
 
-TEST(intact_lines_after_a_hole_in_the_tail_are_truncated)
+TEST(intact_unsynced_lines_after_a_damaged_one_are_truncated_at_open)
 {
 	struct store_test *test = *state;
 	struct ary_buf tail = {0};
@@ -122,7 +122,7 @@ TEST(intact_lines_after_a_hole_in_the_tail_are_truncated)
 	ary_buf_release(&tail);
 }
 
-TEST(open_truncates_a_last_record_with_a_repeated_seq)
+TEST(open_truncates_a_last_record_with_a_repeated_revision)
 {
 	struct store_test *test = *state;
 	struct ary_buf tail = {0};
@@ -157,7 +157,7 @@ TEST(empty_segment_of_an_interrupted_rotation_is_removed)
 }
 
 /* The predecessor's group with its Seal line never was confirmed. */
-TEST(open_truncates_a_torn_seal_and_removes_the_empty_next_segment)
+TEST(open_truncates_a_torn_segment_footer_and_removes_the_empty_next_segment)
 {
 	struct store_test *test = *state;
 
@@ -418,7 +418,7 @@ static const char *offset_text(uint64_t offset)
 	return text;
 }
 
-TEST(closed_store_ends_with_a_clean_mark)
+TEST(log_of_a_closed_store_ends_with_a_clean_shutdown_record)
 {
 	struct store_test *test = *state;
 

@@ -94,7 +94,7 @@ TEST(key_can_be_overwritten_after_compaction_fails_on_a_hint_file_mismatch)
 	store_test_expect_filled(test, KEYS);
 }
 
-TEST(reading_a_part_unknown_to_the_hint_file_reports_damage)
+TEST(reading_a_part_of_a_large_value_that_the_hint_file_lacks_reports_corrupt)
 {
 	struct store_test *test = *state;
 	struct ary_value value;

@@ -235,7 +235,7 @@ TEST(hint_file_written_at_rotation_is_used_after_a_kill)
 
 /* A merge made everything before it durable. So if it is the last segment, nothing was lost,
  * whatever the mode in the segments before it, which a start with SNAPSHOT does not read. */
-TEST(seq_after_a_final_merge_is_equal_with_and_without_the_hint_file)
+TEST(revision_after_compaction_and_a_crash_is_the_same_with_and_without_the_hint_file)
 {
 	struct store_test *test = *state;
 

@@ -190,7 +190,7 @@ TEST(damaged_newline_is_not_reported_as_a_loss)
 	store_test_expect_filled(test, 5);
 }
 
-TEST(damaged_control_records_are_not_reported_as_losses)
+TEST(damaged_segment_headers_and_footers_are_not_reported_as_losses)
 {
 	struct store_test *test = *state;
 

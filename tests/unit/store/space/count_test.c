@@ -32,7 +32,7 @@ static enum ary_status count_late(struct ary_dir *dir, bool exact, uint64_t *fre
 	return ARY_OK;
 }
 
-TEST(compaction_measures_no_exact_free_space_on_the_commit_thread)
+TEST(compaction_runs_no_slow_exact_free_space_query_on_the_thread_that_commits_writes)
 {
 	static struct ary_env_ops ops;
 	struct volume_change change = {.key = "busy", .size = 1000};

@@ -30,7 +30,7 @@ static uint64_t restart_on_full_disk(struct store_test *test, uint64_t *seq_out)
 	return id;
 }
 
-TEST(new_revision_gets_a_new_timeline_despite_full_disk_and_crash)
+TEST(write_after_a_restart_on_a_full_disk_gets_a_new_timeline_id_even_after_a_crash)
 {
 	struct store_test *test = *state;
 	uint64_t seq;
@@ -43,7 +43,7 @@ TEST(new_revision_gets_a_new_timeline_despite_full_disk_and_crash)
 	assert_int_not_equal(ary_timeline_of(test->store, seq), first);
 }
 
-TEST(revision_keeps_its_timeline_id_after_a_start_on_a_full_disk_and_a_close)
+TEST(old_revision_keeps_the_timeline_id_of_its_start_after_a_restart_on_a_full_disk)
 {
 	struct store_test *test = *state;
 	uint64_t seq;
@@ -54,7 +54,7 @@ TEST(revision_keeps_its_timeline_id_after_a_start_on_a_full_disk_and_a_close)
 	assert_int_equal(ary_timeline_of(test->store, seq), first);
 }
 
-TEST(restarts_without_a_write_do_not_grow_the_timeline_list)
+TEST(restarts_without_a_write_do_not_grow_the_list_of_per_start_timeline_ids)
 {
 	struct store_test *test = *state;
 
@@ -67,7 +67,7 @@ TEST(restarts_without_a_write_do_not_grow_the_timeline_list)
 	assert_int_equal(test->store->timelines.count, 2);
 }
 
-TEST(oldest_timeline_is_dropped_at_the_limit)
+TEST(oldest_timeline_id_is_dropped_from_a_full_list_and_a_resume_from_it_is_refused)
 {
 	struct store_test *test = *state;
 	struct ary_buf text = {.size = 0};

@@ -309,7 +309,7 @@ TEST(merge_patch_works_on_a_value_stored_in_parts)
 	store_test_expect(&store, "doc", "{\"b\":2}");
 }
 
-TEST(large_results_limit_how_many_updates_are_combined)
+TEST(queued_patches_of_a_large_value_are_combined_only_two_per_write)
 {
 	enum { BYTES = ARY_UPDATE_BYTES_MAX / 2, PATCHES = 9 };
 	char *text = malloc(BYTES + 1);
