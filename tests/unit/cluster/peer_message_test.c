@@ -244,7 +244,7 @@ static bool accepts_timelines(size_t from, uint64_t term, uint64_t stated, uint6
 	return is_accepted;
 }
 
-TEST(truncated_or_oversized_leadership_history_from_a_peer_is_refused)
+TEST(truncated_or_oversized_timeline_history_from_a_peer_is_refused)
 {
 	enum { MOST = ARY_TIMELINES_REPLICATED_MAX };
 
@@ -255,7 +255,7 @@ TEST(truncated_or_oversized_leadership_history_from_a_peer_is_refused)
 	assert_int_equal(cluster->divergence.received[PEER].timelines.count, MOST);
 }
 
-TEST(leadership_history_of_a_peer_is_stored_even_if_another_peer_sent_a_higher_term)
+TEST(timeline_history_of_a_peer_is_stored_even_if_another_peer_sent_a_higher_term)
 {
 	assert_true(accepts_timelines(PEER, 3, 1, 1));
 	assert_true(accepts_timelines(PEER + 1, 2, 1, 1));

@@ -159,7 +159,7 @@ TEST(leader_pings_are_ignored_once_its_data_channel_has_gone_silent)
 	}
 }
 
-TEST(ping_of_a_new_term_is_ignored_until_the_leader_sends_its_leadership_history)
+TEST(ping_of_a_new_term_is_ignored_until_the_leader_sends_its_timeline_history)
 {
 	assert_false(ping_counts(TERM + 1));
 }

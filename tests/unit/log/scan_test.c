@@ -211,7 +211,7 @@ TEST(last_line_cut_at_any_byte_counts_as_a_torn_write)
 	assert_scan(fixture, 2, whole);
 }
 
-TEST(zeroed_record_after_the_last_synced_offset_counts_as_a_torn_write)
+TEST(zeroed_record_after_the_fsync_watermark_counts_as_a_torn_write)
 {
 	struct fixture *fixture = *state;
 
@@ -246,7 +246,7 @@ TEST(damage_before_the_durable_offset_fails_the_scan_as_corrupt)
 	assert_scan(fixture, 4, fixture->bytes.size);
 }
 
-TEST(bad_line_that_starts_exactly_at_the_last_synced_offset_counts_as_a_torn_write)
+TEST(bad_line_that_starts_exactly_at_the_fsync_watermark_counts_as_a_torn_write)
 {
 	struct fixture *fixture = *state;
 

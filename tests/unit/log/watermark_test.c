@@ -26,7 +26,7 @@ static void assert_same(const struct ary_watermark *a, const struct ary_watermar
 }
 
 /* FORMAT.md shows this file. */
-TEST(synced_offset_file_has_the_documented_bytes)
+TEST(fsync_watermark_file_has_the_documented_bytes)
 {
 	static const char line[] = "{\"seq\":17,\"time\":1763796000123,\"cmd\":\"Watermark\","
 				   "\"log\":3,\"durable\":4096,\"crc\":\"30bfafef\"}\n";
@@ -39,7 +39,7 @@ TEST(synced_offset_file_has_the_documented_bytes)
 	assert_int_equal(file[sizeof(file) - 1], '\n');
 }
 
-TEST(synced_offset_record_round_trips)
+TEST(fsync_watermark_record_round_trips)
 {
 	static const struct ary_watermark marks[] = {
 		{.seq = 1, .log = 0, .durable_bytes = 1},
@@ -73,7 +73,7 @@ TEST(encoding_clamps_an_out_of_range_timestamp)
 }
 
 /* A flipped bit is seen, or lies behind the line, where it says nothing. */
-TEST(each_flipped_bit_in_the_synced_offset_record_is_detected)
+TEST(each_flipped_bit_in_the_fsync_watermark_record_is_detected)
 {
 	uint8_t file[ARY_WATERMARK_BYTES];
 	struct ary_watermark read;
@@ -96,7 +96,7 @@ TEST(each_flipped_bit_in_the_synced_offset_record_is_detected)
 	}
 }
 
-TEST(synced_offset_record_truncated_at_any_byte_is_refused)
+TEST(fsync_watermark_record_truncated_at_any_byte_is_refused)
 {
 	uint8_t file[ARY_WATERMARK_BYTES];
 	struct ary_watermark read;
@@ -119,7 +119,7 @@ static enum ary_status decode_body(const char *body, struct ary_watermark *out)
 	return status;
 }
 
-TEST(synced_offset_record_with_unknown_and_reordered_fields_is_decoded)
+TEST(fsync_watermark_record_with_unknown_and_reordered_fields_is_decoded)
 {
 	struct ary_watermark read;
 
@@ -130,7 +130,7 @@ TEST(synced_offset_record_with_unknown_and_reordered_fields_is_decoded)
 	assert_same(&read, &example);
 }
 
-TEST(malformed_synced_offset_record_is_refused)
+TEST(malformed_fsync_watermark_record_is_refused)
 {
 	static const char two_to_53[] = "{\"seq\":1,\"time\":1,\"cmd\":\"Watermark\",\"log\":0,"
 					"\"durable\":9007199254740992";

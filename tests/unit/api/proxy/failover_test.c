@@ -353,7 +353,7 @@ TEST(each_attempt_sends_the_shard_id_and_the_url_path_prefix_of_its_address)
 	assert_string_equal(network.fields, "Aryavarth-Passes: 1\nExpect:\n");
 }
 
-TEST(last_working_address_is_tried_first_whatever_the_shard_map_order)
+TEST(last_working_address_is_tried_first_whatever_the_placement_map_order)
 {
 	static const char also[] = "http://a\0http://c";
 	struct ary_placement reordered = {.at = ary_bytes_of("https://b/kv"),

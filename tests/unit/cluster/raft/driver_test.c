@@ -102,7 +102,7 @@ static void send_timelines(struct ary_store *store, struct ary_job *job)
 	(void)ary_divergence_send_timelines(cluster, PEER, 1);
 }
 
-TEST(leader_sends_its_leadership_history_only_after_logging_an_entry_of_its_term)
+TEST(leader_sends_its_timeline_history_only_after_logging_an_entry_of_its_term)
 {
 	cluster->vote.term = TERM + 1;
 	on_commit_thread(send_timelines, NULL);

@@ -38,7 +38,7 @@ static int teardown(void **state)
 
 EACH(setup, teardown);
 
-TEST(raft_index_equals_the_revision_in_a_log_without_revision_gaps)
+TEST(raft_index_equals_the_revision_in_a_log_without_revision_jumps)
 {
 	const struct ary_indexes none = {.count = 0};
 
@@ -74,7 +74,7 @@ TEST(outgoing_append_converts_its_raft_indexes_and_count_to_revisions)
 	assert_int_equal(append.committed, FIRST);
 }
 
-TEST(follower_revision_inside_a_revision_gap_maps_to_the_raft_index_before_the_gap)
+TEST(follower_revision_inside_a_revision_jump_maps_to_the_raft_index_before_the_gap)
 {
 	static const uint64_t rows[][2] = {
 		{10, 10}, {11, 10}, {FIRST - 1, 10}, {FIRST, 11}, {FIRST + 3, 13}, {SECOND, 14},
@@ -154,7 +154,7 @@ static bool is_translated(const struct log *log)
 	       is_pair(log, log->seqs[log->last] + 3, base + log->last + 3);
 }
 
-TEST(revisions_of_random_logs_with_revision_gaps_map_to_consecutive_raft_indexes)
+TEST(revisions_of_random_logs_with_revision_jumps_map_to_consecutive_raft_indexes)
 {
 	uint64_t first = number_from("ARYAVARTH_SEED", 1);
 
@@ -171,7 +171,7 @@ TEST(revisions_of_random_logs_with_revision_gaps_map_to_consecutive_raft_indexes
 	}
 }
 
-TEST(log_trim_forgets_old_revision_gaps_and_old_revisions_still_map_to_lower_indexes)
+TEST(log_trim_forgets_old_revision_jumps_and_old_revisions_still_map_to_lower_indexes)
 {
 	enum { JUMPS = 50 };
 	struct ary_indexes indexes = {.count = 0};

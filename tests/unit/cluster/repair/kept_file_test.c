@@ -277,7 +277,7 @@ TEST(repair_drops_saved_entries_if_a_later_leader_skipped_to_the_same_revision)
 		   MARK(5000000000, 5000000000));
 }
 
-TEST(repair_detects_a_lost_entry_before_at_or_after_a_deliberate_revision_gap)
+TEST(repair_detects_a_lost_entry_before_at_or_after_a_deliberate_revision_jump)
 {
 	static const char *const damaged[][LINES_MAX] = {
 		{LOG(1, 0, 1), SET(2), MARK(2, 2), JUMP(5000000000, 3), SET(5000000001)},

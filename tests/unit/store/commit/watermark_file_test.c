@@ -98,7 +98,7 @@ TEST(log_truncated_anywhere_after_a_clean_close_fails_the_open)
 }
 
 /* One sector takes the last group, and those before it, which only it confirms. */
-TEST(zeroed_last_sector_is_detected_only_with_the_synced_offset_file)
+TEST(zeroed_last_sector_is_detected_only_with_the_fsync_watermark_file)
 {
 	struct store_test *test = *state;
 	static const uint8_t zeros[512];
@@ -190,7 +190,7 @@ TEST(emptied_last_segment_fails_the_open)
 	assert_false(file_exists(test->path, "1.log"));
 }
 
-TEST(torn_write_after_the_recorded_synced_offset_is_truncated)
+TEST(torn_write_after_the_fsync_watermark_is_truncated)
 {
 	struct store_test *test = *state;
 
@@ -216,7 +216,7 @@ TEST(torn_write_after_the_recorded_synced_offset_is_truncated)
 }
 
 /* A merge has fewer bytes than the segment whose number it takes, and lower segments go away. */
-TEST(synced_offset_in_a_segment_that_was_since_compacted_does_not_fail_the_open)
+TEST(fsync_watermark_in_a_segment_that_was_since_compacted_does_not_fail_the_open)
 {
 	struct store_test *test = *state;
 
@@ -265,7 +265,7 @@ TEST(rollback_to_older_segments_fails_the_open)
 	ary_buf_release(&old);
 }
 
-TEST(malformed_synced_offset_file_is_ignored_and_rewritten)
+TEST(malformed_fsync_watermark_file_is_ignored_and_rewritten)
 {
 	struct store_test *test = *state;
 	static const char *const contents[] = {"", "\n", "{}\n", "no line at all"};
@@ -283,7 +283,7 @@ TEST(malformed_synced_offset_file_is_ignored_and_rewritten)
 	}
 }
 
-TEST(open_and_close_without_writes_leave_the_synced_offset_file_unchanged)
+TEST(open_and_close_without_writes_leave_the_fsync_watermark_file_unchanged)
 {
 	struct store_test *test = *state;
 
@@ -307,7 +307,7 @@ TEST(open_and_close_without_writes_leave_the_synced_offset_file_unchanged)
 }
 
 /* Under `never` and `interval`, what was not synced is not stated. */
-TEST(recorded_synced_offset_does_not_advance_over_unsynced_writes)
+TEST(fsync_watermark_does_not_advance_over_unsynced_writes)
 {
 	static const enum ary_durability modes[] = {ARY_DURABILITY_NEVER, ARY_DURABILITY_INTERVAL};
 	struct store_test *test = *state;
@@ -332,7 +332,7 @@ TEST(recorded_synced_offset_does_not_advance_over_unsynced_writes)
 }
 
 /* While the interval lasts, no group pays for it. */
-TEST(synced_offset_file_is_not_written_before_its_interval_ends_or_the_store_closes)
+TEST(fsync_watermark_file_is_not_written_before_its_interval_ends_or_the_store_closes)
 {
 	struct store_test *test = *state;
 
@@ -366,7 +366,7 @@ static void note_call(void *context, enum fault_kind kind, const char *name)
 		order->calls[order->count++] = call;
 }
 
-TEST(close_syncs_the_log_before_writing_and_syncing_the_synced_offset_file)
+TEST(close_syncs_the_log_before_writing_and_syncing_the_fsync_watermark_file)
 {
 	struct store_test *test = *state;
 	struct order first = {.count = 0};
@@ -386,7 +386,7 @@ TEST(close_syncs_the_log_before_writing_and_syncing_the_synced_offset_file)
 	assert_string_equal(second.calls, "sWS");
 }
 
-TEST(failed_write_of_the_synced_offset_file_fails_no_operation)
+TEST(failed_write_of_the_fsync_watermark_file_fails_no_operation)
 {
 	static const struct fault faults[] = {
 		{.kind = FAULT_FILE_WRITE,
@@ -421,7 +421,7 @@ TEST(failed_write_of_the_synced_offset_file_fails_no_operation)
 }
 
 /* It may speak, and cannot be heard: nothing is cut meanwhile. */
-TEST(unreadable_synced_offset_file_fails_the_open)
+TEST(unreadable_fsync_watermark_file_fails_the_open)
 {
 	static const enum fault_kind kinds[] = {FAULT_FILE_OPEN, FAULT_FILE_READ};
 	struct store_test *test = *state;

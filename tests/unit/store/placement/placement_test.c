@@ -165,7 +165,7 @@ TEST(prefix_has_at_most_one_owner_at_each_step_of_a_move)
 	assert_int_equal(store_test_write(&b, "p/1", "three"), ARY_OK);
 }
 
-TEST(ownership_transfer_is_refused_until_the_target_shard_has_the_last_change)
+TEST(move_handover_is_refused_until_the_target_shard_has_the_last_change)
 {
 	uint64_t copied;
 	uint64_t move = copy(&copied);
@@ -181,7 +181,7 @@ TEST(ownership_transfer_is_refused_until_the_target_shard_has_the_last_change)
 	step(&a, ARY_PLACEMENT_AWAY, "p/", B, move, late);
 }
 
-TEST(ownership_transfer_to_a_shard_that_lacks_a_change_is_refused_after_a_restart)
+TEST(move_handover_to_a_shard_that_lacks_a_change_is_refused_after_a_restart)
 {
 	uint64_t copied;
 	uint64_t move = copy(&copied);
@@ -253,14 +253,14 @@ TEST(nonempty_unsharded_store_refuses_to_be_a_move_target)
 	store_test_set(&b, ARY_PLACEMENT_KEY, "any value, as before");
 }
 
-TEST(first_move_is_refused_if_a_client_value_occupies_the_key_of_the_shard_map)
+TEST(first_move_is_refused_if_a_client_value_occupies_the_key_of_the_placement_map)
 {
 	store_test_set(&a, ARY_PLACEMENT_KEY, "mine");
 	refuse(&a, ARY_PLACEMENT_HERE, "p/", B, 0, 0);
 	store_test_expect(&a, ARY_PLACEMENT_KEY, "mine");
 }
 
-TEST(unsharded_store_refuses_keys_copied_by_a_move_and_ownership_transfers)
+TEST(unsharded_store_refuses_keys_copied_by_a_move_and_move_handovers)
 {
 	assert_int_equal(write_for(&b, "p/1", "x", 5), ARY_MOVING);
 	refuse(&b, ARY_PLACEMENT_AWAY, "p/", A, 0, 0);
@@ -324,7 +324,7 @@ TEST(move_of_a_prefix_that_overlaps_a_moved_prefix_is_refused)
 	assert_int_equal(write_for(&a, "p/1", NULL, move), ARY_NOT_FOUND);
 }
 
-TEST(direct_writes_to_the_key_that_holds_the_shard_map_are_denied)
+TEST(direct_writes_to_the_key_that_holds_the_placement_map_are_denied)
 {
 	step(&a, ARY_PLACEMENT_HERE, "p/", B, 0, 0);
 	assert_int_equal(store_test_write(&a, ARY_PLACEMENT_KEY, "{}"), ARY_DENIED);
@@ -379,7 +379,7 @@ static void expect_range(const struct ary_placements *placements, const char *ke
 	assert_memory_equal(range.end.data, last, strlen(last));
 }
 
-TEST(shard_map_lookup_picks_the_longest_matching_prefix)
+TEST(placement_map_lookup_picks_the_longest_matching_prefix)
 {
 	struct ary_placements *placements = make("{\"p/\":{\"state\":\"away\",\"at\":\"" B "\"},"
 						 "\"p/x/\":{\"state\":\"here\"},"
@@ -429,7 +429,7 @@ TEST(shard_range_lookup_covers_the_key_space_forwards_and_backwards)
 #define ROUTE(also) "{\"p\":{\"state\":\"away\",\"at\":\"" B "\",\"also\":" also "}}"
 #define FOUR "\"" C "\",\"" C "\",\"" C "\",\"" A "\""
 
-TEST(shard_map_entry_with_nine_addresses_round_trips_through_json)
+TEST(placement_map_entry_with_nine_addresses_round_trips_through_json)
 {
 	struct ary_bytes text = ary_bytes_of(ROUTE("[" FOUR "," FOUR "]"));
 	struct ary_placement_map map;
@@ -445,7 +445,7 @@ TEST(shard_map_entry_with_nine_addresses_round_trips_through_json)
 	ary_placement_map_free(&map);
 }
 
-TEST(parsing_a_malformed_shard_map_reports_corrupt)
+TEST(parsing_a_malformed_placement_map_reports_corrupt)
 {
 	static const char *const bad[] = {
 		"",

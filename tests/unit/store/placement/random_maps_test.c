@@ -135,7 +135,7 @@ static void check_table(size_t count)
 	ary_placements_release(table);
 }
 
-TEST(lookups_in_random_shard_maps_match_a_linear_scan)
+TEST(lookups_in_random_placement_maps_match_a_linear_scan)
 {
 	random_state = number_from("ARYAVARTH_SEED", (uint64_t)time(NULL));
 	printf("ARYAVARTH_SEED=%" PRIu64 "\n", random_state);

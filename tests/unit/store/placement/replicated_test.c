@@ -86,7 +86,7 @@ static void expect_away(struct store_test *test)
 	assert_int_equal(ary_placements_check(test->store, ary_bytes_of("q/1")), ARY_OK);
 }
 
-TEST(follower_applies_a_shard_map_change_only_after_commit)
+TEST(follower_applies_a_placement_map_change_only_after_commit)
 {
 	found();
 	give_away(&one.test);
@@ -101,7 +101,7 @@ TEST(follower_applies_a_shard_map_change_only_after_commit)
 	expect_away(&other.test);
 }
 
-TEST(writing_the_key_of_the_shard_map_does_not_shard_an_unsharded_cluster)
+TEST(writing_the_key_of_the_placement_map_does_not_shard_an_unsharded_cluster)
 {
 	found();
 	store_test_set(&one.test, ARY_PLACEMENT_KEY,
@@ -112,7 +112,7 @@ TEST(writing_the_key_of_the_shard_map_does_not_shard_an_unsharded_cluster)
 	assert_false(ary_placements_exist(other.test.store));
 }
 
-TEST(new_leader_refuses_to_transfer_ownership_to_a_shard_that_lacks_the_last_change)
+TEST(new_leader_refuses_to_hand_a_prefix_over_to_a_shard_that_lacks_the_last_change)
 {
 	found();
 	uint64_t move = take(&one.test, ARY_PLACEMENT_HERE, 0, 0).seq;
@@ -125,7 +125,7 @@ TEST(new_leader_refuses_to_transfer_ownership_to_a_shard_that_lacks_the_last_cha
 	assert_int_equal(take(&other.test, ARY_PLACEMENT_AWAY, move, copied).status, ARY_OK);
 }
 
-TEST(uncommitted_move_start_truncated_from_the_raft_log_leaves_no_shard_map)
+TEST(uncommitted_move_start_truncated_from_the_raft_log_leaves_no_placement_map)
 {
 	found();
 	uint64_t seq = ary_visibility_seq(one.test.store);
@@ -153,7 +153,7 @@ TEST(log_is_flagged_as_sharded_by_a_record_and_after_compaction_by_its_format_ve
 	expect_away(&one.test);
 }
 
-TEST(shard_map_survives_conversion_to_a_cluster)
+TEST(placement_map_survives_conversion_to_a_cluster)
 {
 	store_test_open(&one.test);
 	give_away(&one.test);

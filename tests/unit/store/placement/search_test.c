@@ -101,7 +101,7 @@ static void check_range(const struct ary_placement_map *map, size_t at,
 	assert_true(ary_bytes_equal(range->end, ary_bytes_of(keys[end % KEYS])));
 }
 
-TEST(lookups_in_all_small_shard_maps_match_a_linear_scan)
+TEST(lookups_in_all_small_placement_maps_match_a_linear_scan)
 {
 	for (unsigned number = 0; number < 1U << PREFIXES * ENTRY_BITS; number++) {
 		struct ary_placements *table = make_table(number);

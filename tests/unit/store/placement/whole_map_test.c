@@ -129,7 +129,7 @@ static bool map_has(struct store_test *test, const char *text)
 
 /* ---- Repairs ---- */
 
-TEST(shard_map_edit_updates_addresses_but_keeps_move_ids_and_the_shard_id)
+TEST(placement_map_edit_updates_addresses_but_keeps_move_ids_and_the_shard_id)
 {
 	uint64_t move = give("p/");
 	uint64_t id = ary_placements_shard_id(a.store);
@@ -145,7 +145,7 @@ TEST(shard_map_edit_updates_addresses_but_keeps_move_ids_and_the_shard_id)
 	assert_false(map_has(&a, "\"here\""));
 }
 
-TEST(shard_map_edit_with_a_stale_revision_conflicts_and_returns_the_current_one)
+TEST(placement_map_edit_with_a_stale_revision_conflicts_and_returns_the_current_one)
 {
 	(void)give("p/");
 	uint64_t read = map_seq(&a);
@@ -155,7 +155,7 @@ TEST(shard_map_edit_with_a_stale_revision_conflicts_and_returns_the_current_one)
 	assert_int_equal(write.seq, map_seq(&a));
 }
 
-TEST(shard_map_edit_that_changes_which_keys_the_shard_owns_is_refused)
+TEST(placement_map_edit_that_changes_which_keys_the_shard_owns_is_refused)
 {
 	static const char *const bad[] = {
 		"{'':" HERE "}",
@@ -183,7 +183,7 @@ TEST(shard_map_edit_that_changes_which_keys_the_shard_owns_is_refused)
 	assert_true(placement_of(&a, "p/1").move > 0);
 }
 
-TEST(shard_map_edit_during_a_move_is_accepted_only_if_it_keeps_the_move)
+TEST(placement_map_edit_during_a_move_is_accepted_only_if_it_keeps_the_move)
 {
 	char text[300];
 
@@ -206,7 +206,7 @@ TEST(shard_map_edit_during_a_move_is_accepted_only_if_it_keeps_the_move)
 	assert_int_equal(repair("{'o/':" AWAY("c") ",'p/':" AWAY("b") "}"), ARY_CONFLICT);
 }
 
-TEST(parent_prefix_inherits_the_move_revisions_of_an_entry_dropped_from_the_shard_map)
+TEST(parent_prefix_inherits_the_move_revisions_of_an_entry_dropped_from_the_placement_map)
 {
 	(void)give("p/");
 	uint64_t since = receive("p/", 500);
@@ -281,7 +281,7 @@ TEST(beyond_100_moves_the_oldest_per_prefix_start_of_history_applies_to_all_keys
 	}
 }
 
-TEST(stale_incoming_move_is_refused_after_a_shard_map_edit_drops_its_prefix)
+TEST(stale_incoming_move_is_refused_after_a_placement_map_edit_drops_its_prefix)
 {
 	(void)receive("o/", 100);
 	assert_int_equal(step("p/", FROM_B, 500, 0).status, ARY_OK);
@@ -316,7 +316,7 @@ static void restore(uint64_t after)
 	ary_buf_release(&lines);
 }
 
-TEST(restored_shard_owns_no_keys_until_its_shard_map_is_set)
+TEST(restored_shard_owns_no_keys_until_its_placement_map_is_set)
 {
 	static const char all[] =
 		"{'p/':" AWAY("b") ",'r/':{'state':'away','at':'http://c','self':5}}";
@@ -342,7 +342,7 @@ TEST(restored_shard_owns_no_keys_until_its_shard_map_is_set)
 	assert_int_equal(placement_of(&b, "p/1").state, ARY_PLACEMENT_AWAY);
 }
 
-TEST(restored_shard_keeps_an_inactive_copy_of_the_last_shard_map_in_its_backup)
+TEST(restored_shard_keeps_an_inactive_copy_of_the_last_placement_map_in_its_backup)
 {
 	(void)give("first/");
 	restore(0);
@@ -359,7 +359,7 @@ TEST(restored_shard_keeps_an_inactive_copy_of_the_last_shard_map_in_its_backup)
 	assert_int_equal(ary_placements_shard_id(b.store), ary_placements_shard_id(a.store));
 }
 
-TEST(import_strips_the_expiry_from_a_shard_map)
+TEST(import_strips_the_expiry_from_a_placement_map)
 {
 	static const char *const ends[] = {"\"expires\":1000000000000", "\"expires\":4000000000000",
 					   "\"ttl\":1"};
@@ -395,7 +395,7 @@ TEST(restore_into_a_shard_that_owns_nothing_keeps_an_operator_set_copy_of_its_ol
 	assert_true(map_has(&b, "\"backup\":\"{}\""));
 }
 
-TEST(shard_map_is_refused_if_its_default_route_sends_stored_keys_to_another_shard)
+TEST(placement_map_is_refused_if_its_default_route_sends_stored_keys_to_another_shard)
 {
 	store_test_set(&a, "m/1", "1");
 	store_test_set(&a, "z", "2");
@@ -419,7 +419,7 @@ static void expect_no_loss(void *context, const struct ary_loss *loss)
 	fail_msg("something of kind %d is lost", (int)loss->kind);
 }
 
-TEST(salvaged_shard_keeps_its_id_and_an_inactive_copy_of_its_shard_map)
+TEST(salvaged_shard_keeps_its_id_and_an_inactive_copy_of_its_placement_map)
 {
 	const struct ary_salvage_options options = {
 		.env = ary_env_posix(),

@@ -226,7 +226,7 @@ static unsigned long sum_of(const struct tally *tally, enum witness witness, enu
 	return sum;
 }
 
-TEST(random_damage_loses_no_write_silently_if_the_synced_offset_file_is_current)
+TEST(random_damage_loses_no_write_silently_if_the_fsync_watermark_file_is_current)
 {
 	uint64_t damages = number_from("ARYAVARTH_DAMAGES", DAMAGES / one_in());
 	uint64_t seed = number_from("ARYAVARTH_SEED", (uint64_t)time(NULL) * 1000000);

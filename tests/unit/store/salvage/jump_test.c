@@ -130,7 +130,7 @@ static void expect_gap(const char *lost, uint64_t low, uint64_t high)
 	assert_int_equal(loss.seq_before, high);
 }
 
-TEST(salvage_reports_no_loss_for_a_deliberate_revision_gap)
+TEST(salvage_reports_no_loss_for_a_deliberate_revision_jump)
 {
 	node_open(&node);
 	store_test_close(&node.test);
@@ -138,26 +138,26 @@ TEST(salvage_reports_no_loss_for_a_deliberate_revision_gap)
 	assert_int_equal(loss_count, 0);
 }
 
-TEST(salvage_reports_a_lost_record_just_before_a_deliberate_revision_gap)
+TEST(salvage_reports_a_lost_record_just_before_a_deliberate_revision_jump)
 {
 	lose_line("\"key\":\"before\"");
 	expect_gap("before", before - 1, before + 1);
 }
 
-TEST(salvage_reports_a_revision_gap_as_a_loss_if_the_record_that_declares_it_is_lost)
+TEST(salvage_reports_a_revision_jump_as_a_loss_if_the_record_that_declares_it_is_lost)
 {
 	lose_line("\"Jump\"");
 	expect_gap("", before, after);
 }
 
-TEST(salvage_reports_a_lost_record_just_after_a_deliberate_revision_gap)
+TEST(salvage_reports_a_lost_record_just_after_a_deliberate_revision_jump)
 {
 	lose_line("\"key\":\"after\"");
 	expect_gap("after", after - 1, after + 1);
 }
 
 /* The damaged bytes had no record: the Jump says which record it follows. */
-TEST(salvage_reports_no_loss_for_a_damaged_dataless_record_before_a_revision_gap)
+TEST(salvage_reports_no_loss_for_a_damaged_dataless_record_before_a_revision_jump)
 {
 	struct ary_buf log = file_read(node.test.path, "0.log");
 	const struct ary_bytes jump = find_line(&log, "\"Jump\"");
