@@ -131,7 +131,7 @@ static void expect_backlog_in_order(struct ary_link *link, struct other *other)
 	ary_net_close(other->fd);
 }
 
-TEST(backlog_of_a_full_socket_is_sent_in_order)
+TEST(unencrypted_backlog_of_a_full_socket_is_sent_in_order)
 {
 	struct ary_link *link;
 	int fds[2];

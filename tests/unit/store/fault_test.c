@@ -411,7 +411,7 @@ TEST(eintr_at_any_io_call_loses_no_data)
 }
 
 /* By halves: a read hands out less than there is, a write takes less than it was given. */
-TEST(short_read_or_write_loses_no_data)
+TEST(short_read_or_failed_partial_write_loses_no_acknowledged_write)
 {
 	static const size_t sizes[] = {1, 40};
 

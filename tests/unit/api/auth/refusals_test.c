@@ -97,7 +97,7 @@ TEST(accepted_and_refused_jwts_are_counted_by_issuer_and_reason)
 		    "\"suspect\":5,\"suspect_in_a_row\":5}");
 }
 
-TEST(jwt_recheck_after_a_reload_keeps_the_permissions_header_and_is_not_counted_again)
+TEST(jwt_recheck_passes_still_narrowed_by_the_request_header_and_counts_as_accepted_once)
 {
 	struct api_fixture *fixture = *state;
 	struct api_request request;

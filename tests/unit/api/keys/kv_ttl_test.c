@@ -250,7 +250,7 @@ static const char *text_of(const json_t *root, const char *name)
 	return text != NULL ? text : "";
 }
 
-TEST(put_representation_has_all_attributes)
+TEST(put_with_prefer_representation_returns_json_with_revision_expiry_type_and_metadata)
 {
 	const struct header type = {"Content-Type", "text/plain"};
 	const struct header coding = {"Content-Encoding", "gzip"};

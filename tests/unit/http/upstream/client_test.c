@@ -424,7 +424,7 @@ TEST(requests_succeed_after_a_write_whose_connection_broke)
 }
 
 /* libcurl gives up when it has retried five times with one handle. */
-TEST(each_read_is_retried_on_a_dead_connection)
+TEST(get_is_retried_on_a_dead_connection_even_20_times_in_a_row)
 {
 	struct scene scene;
 
