@@ -12,9 +12,9 @@ cd "$work" || exit 1
 url=http://$host:7080
 recipe use/HISTORY.md 'Bring back only deleted keys' sh 2 | grep -v '^curl' >recipe.sh
 
-# undelete REVISION: runs the recipe.
+# undelete WHEN: runs the recipe.
 undelete() {
-	PATH=$(dirname "$aryavarth"):$PATH url=$url good=$1 sh recipe.sh >said 2>&1
+	PATH=$(dirname "$aryavarth"):$PATH url=$url before=$1 sh recipe.sh >said 2>&1
 }
 
 serve --dir store --listen "$host:7080"
