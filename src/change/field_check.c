@@ -111,9 +111,9 @@ enum ary_status ary_field_check_line(const struct ary_fields *fields, bool is_se
 
 static bool is_known(const char *name, bool is_record)
 {
-	/* The last six are in the records of a log, which people import too. */
-	static const char *const others[] = {"cmd",  "key",  "value", "parts", "seq",
-					     "time", "prev", "by",    "batch", "crc"};
+	/* From "seq" on, they are in the records of a log, which people import too. */
+	static const char *const others[] = {"cmd",	"key",	"value", "parts", "seq", "time",
+					     "durable", "prev", "by",	 "batch", "crc"};
 
 	for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
 		if (strcmp(name, others[i]) == 0)

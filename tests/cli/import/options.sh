@@ -84,6 +84,12 @@ has out '^seq [12]$'
 grep '"key":"far/B"' feed | jq -c '.ttl = 60' >edited
 expect 0 import "$store" edited
 assert_stderr 'unknown fields): ttl'
+# The line of `help import` that edits records. No field of a record is unknown.
+jq -c 'select(.cmd == "Set" and .parts == null) | del(.seq, .crc) | .key = "old/" + .key' \
+	a/logs/*.log >edited
+has edited '"durable":'
+expect 0 import --dir from-log edited
+check "the fields of edited records cause no warning" fails grep 'not imported' err
 grep '"key":"far/[AB]"' feed | tac >reversed
 expect 3 import --dir refused --prefix q/ reversed
 
