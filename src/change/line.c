@@ -266,7 +266,7 @@ static enum ary_status decode_rewritten(const struct ary_fields *fields, struct 
 					struct ary_change *out)
 {
 	const json_t *seq = json_object_get(fields->object, "seq");
-	struct ary_change change;
+	struct ary_change change = {.op = ARY_CHANGE_NONE};
 	struct ary_buf own = {0};
 	enum ary_status status;
 

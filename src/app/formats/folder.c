@@ -6,6 +6,7 @@
 #include "app/formats/file_type.h"
 #include "base/alloc.h"
 #include "base/charclass.h"
+#include "base/check.h"
 #include "base/number.h"
 #include "env/subtree.h"
 #include "log/filename.h"
@@ -46,6 +47,7 @@ static bool pop_entry(struct walk *walk)
 		return false;
 	walk->pending.size -= sizeof(walk->entry);
 	memcpy(&walk->entry, walk->pending.data + walk->pending.size, sizeof(walk->entry));
+	ARY_CHECK(walk->entry.path != NULL);
 	return true;
 }
 

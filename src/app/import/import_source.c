@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/check.h"
 #include "base/number.h"
 
 enum { SPANS_RETAINED = 1000 };
@@ -42,6 +43,7 @@ static enum ary_status open_next(struct ary_import_source *source, struct ary_er
 {
 	struct ary_import_files *files = source->files;
 
+	ARY_CHECK(files != NULL);
 	while (source->next < files->count && source->is_for_check &&
 	       (!files->all[source->next].is_repeatable || files->all[source->next].is_foreign))
 		source->next++;

@@ -110,7 +110,9 @@ void *ary_pressure_calloc(size_t size)
 		return calloc(1, size);
 	void *block = ary_pressure_realloc(NULL, size);
 
-	return block != NULL ? memset(block, 0, size) : NULL;
+	if (block != NULL)
+		memset(block, 0, size);
+	return block;
 }
 
 size_t ary_pressure_next_capacity(size_t capacity)

@@ -3,6 +3,7 @@
 #ifndef ARY_STORE_COMMIT_WRITE_LIST_H
 #define ARY_STORE_COMMIT_WRITE_LIST_H
 
+#include "base/check.h"
 #include "store/core/state.h"
 
 static inline void ary_write_list_push(struct ary_write_list *list, struct ary_write *write)
@@ -20,6 +21,7 @@ static inline void ary_write_list_push(struct ary_write_list *list, struct ary_w
 static inline struct ary_write *ary_write_list_pop(struct ary_write_list *list)
 {
 	struct ary_write *write = list->first;
+	ARY_CHECK(write != NULL);
 	list->first = write->next;
 	if (list->first == NULL)
 		list->last = NULL;

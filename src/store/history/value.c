@@ -100,13 +100,13 @@ enum ary_status ary_history_value_read(struct ary_history_files *files,
 		ary_value_from_record(&value, &record);
 	if (status == ARY_OK && record.large.count > 0)
 		status = find_parts(files, &record, &value.part_source, err);
-	if (status == ARY_OK)
-		ary_value_drop_line(&value);
-	if (status == ARY_OK)
-		ary_block_copy(out, &value, sizeof(value));
-	else
+	if (status != ARY_OK) {
 		ary_value_release(&value);
-	return status;
+		return status;
+	}
+	ary_value_drop_line(&value);
+	ary_block_copy(out, &value, sizeof(value));
+	return ARY_OK;
 }
 
 static bool has_same_attributes(const struct ary_attributes *a, const struct ary_attributes *b)

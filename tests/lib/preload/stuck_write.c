@@ -18,5 +18,6 @@ ssize_t pwrite(int fd, const void *buf, size_t n, off_t offset)
 
 	while (offset >= OFFSET_MIN && path != NULL && access(path, F_OK) == 0)
 		nanosleep(&(struct timespec){.tv_nsec = POLL_NS}, NULL);
+	/* NOLINTNEXTLINE(performance-no-int-to-ptr): an iovec has no const */
 	return pwritev(fd, &(struct iovec){(void *)(uintptr_t)buf, n}, 1, offset);
 }

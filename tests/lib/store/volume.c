@@ -123,9 +123,10 @@ bool volume_remembers(struct volume *volume, const struct volume_change *change,
 		status = compare(&value, change);
 		ary_value_release(&value);
 	}
-	if (status != ARY_FORGOTTEN)
-		assert_int_equal(status, change->size > 0 ? ARY_OK : ARY_NOT_FOUND);
-	return status != ARY_FORGOTTEN;
+	if (status == ARY_FORGOTTEN)
+		return false;
+	assert_int_equal(status, change->size > 0 ? ARY_OK : ARY_NOT_FOUND);
+	return true;
 }
 
 void volume_leave_free(struct volume *volume, uint64_t free_bytes)

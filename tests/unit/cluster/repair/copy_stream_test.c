@@ -82,6 +82,7 @@ static void ignore_progress(void *context)
 
 static void open_streams(void)
 {
+	/* cppcheck-suppress constVariable ; the streams write to it */
 	static uint8_t blocks[2][BLOCK];
 	const struct ary_link_keys keys = {.has_key = false};
 
