@@ -13,6 +13,7 @@
 #include "base/memory/memory.h"
 #include "env/resident.h"
 #include "env/thread.h"
+#include "lib/sanitizer.h"
 #include "lib/test.h"
 
 #define MIB (UINT64_C(1) << 20)
@@ -165,5 +166,7 @@ TEST(allocated_but_unwritten_block_counts_against_the_memory_limit)
 	assert_non_null(block);
 	assert_false(is_granted(160 * MIB, ARY_CLAIM_AT_ONCE));
 	free(block);
-	assert_true(is_granted(160 * MIB, ARY_CLAIM_AT_ONCE));
+	/* Under valgrind, the resident memory includes its quarantine and its shadow memory. */
+	if (!SANITIZED)
+		assert_true(is_granted(160 * MIB, ARY_CLAIM_AT_ONCE));
 }
