@@ -10,7 +10,6 @@ reports, or a thread raises an exception. python.sh sets the path for the import
 import contextlib
 import hashlib
 import http.client
-import itertools
 import json
 import os
 import shutil
@@ -29,7 +28,9 @@ from preloads import TOP, link_preload
 
 # This run's own loopback address, as in own_host.sh. So no other test has its ports.
 HOST = "127." + ".".join(str(os.getpid() // unit % 250 + 1) for unit in (62500, 250, 1))
-PORTS = itertools.cycle(range(7001, 7999))
+# No port is used twice, because its first node may still run. The range is above the ports of
+# common services, and below those that the kernel assigns.
+PORTS = iter(range(12001, 32768))
 # ARYAVARTH_ONE_IN, which the scripts pass by another name, because servers read such variables.
 ONE_IN = int(os.environ.get("ONE_IN", "1"))
 # The tokens. LIMITED may write the keys below PREFIX, which the key with the places begins with.

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 """Promise: tests/lib/nodes.py fails a test for each failure that the test itself does not look at.
+It never gives two nodes the same address.
 
     nodes_test.py PROGRAM"""
 import contextlib
@@ -11,7 +12,7 @@ import unittest
 
 from client import Request
 from failures import expect_equal
-from nodes import Site
+from nodes import Site, next_address
 
 PROGRAM = sys.argv.pop(1)
 
@@ -55,6 +56,11 @@ class Failures(unittest.TestCase):
     def test_a_response_that_is_not_described_fails_the_test(self):
         with self.failing_site("status 418 is not described") as site:
             site.node("first").checked(Request("GET", "/livez"), 418, [], b"")
+
+
+class Addresses(unittest.TestCase):
+    def test_ten_thousand_addresses_all_differ(self):
+        self.assertEqual(len({next_address() for _ in range(10000)}), 10000)
 
 
 unittest.main(buffer=True)
