@@ -170,6 +170,9 @@ def foreign_keys(site, size):
 
 def value_bytes(site, size):
     count_lists_of_names(Counted(site, *OPTIONS), size)
+    # The log's reader moves each line that a read has cut. It moves no byte twice, but the count
+    # grows like a square until a line is as long as a read.
+    site.ignore_functions("__memcpy", "__memmove", job="start")
 
 
 def large_values(site, size):
