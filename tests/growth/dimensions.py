@@ -173,6 +173,8 @@ def value_bytes(site, size):
     # The log's reader moves each line that a read has cut. It moves no byte twice, but the count
     # grows like a square until a line is as long as a read.
     site.ignore_functions("__memcpy", "__memmove", job="start")
+    # From a few MB of log on, a start allocates all stripes of the index in advance.
+    site.ignore_functions("resize", job="start")
 
 
 def large_values(site, size):
