@@ -184,10 +184,6 @@ static enum ary_status visit_record(struct ary_salvage_copy *copy,
 	case ARY_OP_BASE:
 	case ARY_OP_MERGE:
 		copy->seq_seen = ary_max_u64(copy->seq_seen, record->cleaned);
-		/* If this is the first line of another segment, it does not belong in this file,
-		 * and counts as damage. */
-		if (record->log != copy->losses.segment)
-			copy->is_after_damage = true;
 		return record->version > ARY_FORMAT_VERSION_MAX ? fail_unsupported(copy, line, err)
 								: ARY_OK;
 	case ARY_OP_SEAL:

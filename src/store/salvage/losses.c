@@ -315,17 +315,20 @@ static void note_proof(struct ary_losses *losses, const struct ary_lenient_line 
 		losses->proof_offset = line->offset;
 }
 
+static bool is_header(enum ary_op op)
+{
+	return op == ARY_OP_LOG || op == ARY_OP_BASE || op == ARY_OP_MERGE;
+}
+
 /* Records a loss if whole lines may be missing right before LINE, although no byte is damaged
  * there. The missing lines have seqs below BEFORE. Returns true if the recorded loss is only a
  * suspicion, which other evidence must confirm. */
 static bool note_gap(struct ary_losses *losses, const struct ary_lenient_line *line,
 		     uint64_t before)
 {
-	enum ary_op op = line->record.op;
-	bool is_first = op == ARY_OP_LOG || op == ARY_OP_BASE || op == ARY_OP_MERGE;
 	bool has_gap = losses->is_plain && before > losses->seq + 1;
 	bool is_certain = line->offset == 0 || losses->is_replicated || losses->batch != 0;
-	if (is_first || losses->is_in_damage || (!has_gap && line->offset > 0))
+	if (is_header(line->record.op) || losses->is_in_damage || (!has_gap && line->offset > 0))
 		return false;
 	if (!is_certain && before - losses->seq >= ARY_SEQ_JUMP_MIN) {
 		losses->has_jump = true;
@@ -371,6 +374,10 @@ void ary_losses_note_line(struct ary_losses *losses, const struct ary_lenient_li
 	losses->is_replicated = losses->is_replicated || record->term > 0 ||
 				record->has_committed ||
 				ary_record_version_is_replicated(record->version);
+	if (is_header(record->op) && record->log != losses->segment) {
+		(void)ary_losses_add_damage(losses, line->offset, line->line);
+		return;
+	}
 	bool repeats_seq = losses->is_replicated && ary_record_is_local(record->op);
 	size_t first = count_of(losses);
 	uint64_t before = ary_record_before(record) + 1 + repeats_seq;
@@ -378,7 +385,7 @@ void ary_losses_note_line(struct ary_losses *losses, const struct ary_lenient_li
 	bool is_loss = close_regions(losses, before);
 	note_proof(losses, line);
 	if (losses->lines++ == 0)
-		losses->is_plain = record->op == ARY_OP_LOG && record->log == losses->segment;
+		losses->is_plain = record->op == ARY_OP_LOG;
 	if (record->op == ARY_OP_BASE || record->op == ARY_OP_MERGE)
 		losses->is_merged = true;
 	uint64_t batch = losses->is_merged ? 0 : record->batch;

@@ -271,6 +271,47 @@ TEST(segment_of_another_store_is_reported_as_misplaced)
 	assert_int_equal(store_test_count(test, 10), 1);
 }
 
+/* Asserts that the report has one range of lost records, and that the new store lacks exactly that
+ * many of its KEYS. The range also has CONTROL_LINES without data. */
+static void expect_lost_range(struct store_test *test, unsigned keys, unsigned control_lines)
+{
+	const struct ary_loss *loss = find(ARY_LOSS_BYTES);
+
+	assert_non_null(loss);
+	uint64_t lost = loss->seq_before - loss->seq_after - 1 - control_lines;
+	assert_true(lost > 0);
+	assert_int_equal(store_test_count(test, keys), keys - lost);
+}
+
+/* A misdirected write of a new segment's first block: a header, and preallocated newlines. */
+TEST(records_overwritten_by_the_header_of_a_later_segment_are_reported_as_lost)
+{
+	struct store_test *test = *state;
+
+	store_test_make_logs(test, 60);
+	struct ary_buf log = file_read(test->path, "1.log");
+	struct ary_buf later = file_read(test->path, "2.log");
+	memset(log.data, '\n', line_start(ary_buf_view(&log), 3));
+	memcpy(log.data, later.data, line_start(ary_buf_view(&later), 1));
+	file_write(test->path, "1.log", ary_buf_view(&log));
+	ary_buf_release(&later);
+	ary_buf_release(&log);
+	salvage(test);
+	expect_lost_range(test, 60, 1);
+}
+
+TEST(segment_replaced_by_a_copy_of_the_next_one_is_reported_as_lost)
+{
+	struct store_test *test = *state;
+
+	store_test_make_logs(test, 60);
+	struct ary_buf next = file_read(test->path, "2.log");
+	file_write(test->path, "1.log", ary_buf_view(&next));
+	ary_buf_release(&next);
+	salvage(test);
+	expect_lost_range(test, 60, 3);
+}
+
 /* The blocks around those that the disk cannot read are read. */
 TEST(unreadable_block_loses_only_its_own_records)
 {
