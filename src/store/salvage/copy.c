@@ -209,7 +209,8 @@ static enum ary_status visit_line(struct ary_salvage_copy *copy,
 				  const struct ary_lenient_line *line, struct ary_error *err)
 {
 	const struct ary_record *record = &line->record;
-	copy->is_after_damage = copy->is_after_damage || copy->losses.is_in_damage;
+	if (ary_losses_follows_damage(&copy->losses, line))
+		copy->is_after_damage = true;
 	ary_losses_note_line(&copy->losses, line);
 	copy->lines++;
 	copy->seq_seen = ary_max_u64(copy->seq_seen, record->seq);

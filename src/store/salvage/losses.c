@@ -366,6 +366,11 @@ void ary_losses_end_segment(struct ary_losses *losses, uint64_t durable_bytes, u
 
 /* ---- Intact lines ---- */
 
+bool ary_losses_follows_damage(const struct ary_losses *losses, const struct ary_lenient_line *line)
+{
+	return losses->is_in_damage || (line->offset == 0 && !is_header(line->record.op));
+}
+
 void ary_losses_note_line(struct ary_losses *losses, const struct ary_lenient_line *line)
 {
 	const struct ary_record *record = &line->record;
