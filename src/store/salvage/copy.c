@@ -209,7 +209,7 @@ static enum ary_status visit_line(struct ary_salvage_copy *copy,
 				  const struct ary_lenient_line *line, struct ary_error *err)
 {
 	const struct ary_record *record = &line->record;
-	if (ary_losses_follows_damage(&copy->losses, line))
+	if (ary_losses_suspect_damage(&copy->losses, line))
 		copy->is_after_damage = true;
 	ary_losses_note_line(&copy->losses, line);
 	copy->lines++;

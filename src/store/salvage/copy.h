@@ -34,7 +34,7 @@ struct ary_salvage_copy {
 	size_t position;   /* the segment being read, as an index into the inventory's list */
 	const struct ary_lenient_scan *scan; /* the scan of that segment */
 	bool is_sealed;
-	bool is_after_damage; /* damage was found, and no data line after it yet */
+	bool is_after_damage; /* damage is suspected, and no data line has followed yet */
 	/* Lines with this seq or a higher one are not copied for now, because a line with a lower
 	 * seq is still to come. 0: no such line is known. */
 	uint64_t misplaced_seq;

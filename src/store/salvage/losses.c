@@ -366,9 +366,11 @@ void ary_losses_end_segment(struct ary_losses *losses, uint64_t durable_bytes, u
 
 /* ---- Intact lines ---- */
 
-bool ary_losses_follows_damage(const struct ary_losses *losses, const struct ary_lenient_line *line)
+bool ary_losses_suspect_damage(const struct ary_losses *losses, const struct ary_lenient_line *line)
 {
-	return losses->is_in_damage || (line->offset == 0 && !is_header(line->record.op));
+	bool lacks_header = line->offset == 0 && !is_header(line->record.op);
+	bool has_gap = losses->is_plain && ary_record_before(&line->record) > losses->seq;
+	return losses->is_in_damage || lacks_header || has_gap;
 }
 
 void ary_losses_note_line(struct ary_losses *losses, const struct ary_lenient_line *line)

@@ -283,16 +283,18 @@ static void expect_lost_range(struct store_test *test, unsigned keys, unsigned c
 	assert_int_equal(store_test_count(test, keys), keys - lost);
 }
 
-/* A misdirected write: line NUMBER of 2.log, and preallocated newlines, replace the header and the
- * first two records of 1.log. */
-static void misdirect_line(struct store_test *test, uint64_t number)
+/* A misdirected write: line NUMBER of 2.log, and preallocated newlines, replace three lines of
+ * 1.log, from its line FIRST on. */
+static void misdirect_line(struct store_test *test, uint64_t number, uint64_t first)
 {
 	struct ary_buf log = file_read(test->path, "1.log");
 	struct ary_buf later = file_read(test->path, "2.log");
 	size_t start = line_start(ary_buf_view(&later), number);
+	size_t at = line_start(ary_buf_view(&log), first);
 
-	memset(log.data, '\n', line_start(ary_buf_view(&log), 3));
-	memcpy(log.data, later.data + start, line_start(ary_buf_view(&later), number + 1) - start);
+	memset(log.data + at, '\n', line_start(ary_buf_view(&log), first + 3) - at);
+	memcpy(log.data + at, later.data + start,
+	       line_start(ary_buf_view(&later), number + 1) - start);
 	file_write(test->path, "1.log", ary_buf_view(&log));
 	ary_buf_release(&later);
 	ary_buf_release(&log);
@@ -303,7 +305,7 @@ TEST(records_overwritten_by_the_header_of_a_later_segment_are_reported_as_lost)
 	struct store_test *test = *state;
 
 	store_test_make_logs(test, 60);
-	misdirect_line(test, 0);
+	misdirect_line(test, 0, 0);
 	salvage(test);
 	expect_lost_range(test, 60, 1);
 }
@@ -313,10 +315,21 @@ TEST(salvage_keeps_all_intact_records_if_a_later_record_replaces_a_segment_heade
 	struct store_test *test = *state;
 
 	store_test_make_logs(test, 60);
-	misdirect_line(test, 1);
+	misdirect_line(test, 1, 0);
 	salvage(test);
 	assert_non_null(find(ARY_LOSS_MISPLACED));
 	assert_int_equal(store_test_count(test, 60), 58);
+}
+
+TEST(salvage_keeps_all_intact_records_if_a_later_record_replaces_whole_records)
+{
+	struct store_test *test = *state;
+
+	store_test_make_logs(test, 60);
+	misdirect_line(test, 1, 2);
+	salvage(test);
+	assert_non_null(find(ARY_LOSS_MISPLACED));
+	assert_int_equal(store_test_count(test, 60), 57);
 }
 
 TEST(segment_replaced_by_a_copy_of_the_next_one_is_reported_as_lost)
