@@ -244,6 +244,12 @@ bool ary_record_type_valid(struct ary_bytes type);
  * the upload began before the Set. */
 bool ary_record_large_valid(const struct ary_record_large *large, uint64_t seq);
 
+/* Whether OP is that of a segment's first record: Log, Base or Merge. */
+static inline bool ary_record_is_header(enum ary_op op)
+{
+	return op == ARY_OP_LOG || op == ARY_OP_BASE || op == ARY_OP_MERGE;
+}
+
 /* Whether OP is a control record without data: Log, Base, Merge, Seal or Mark. In a cluster these
  * records are not replicated; each node writes its own. */
 bool ary_record_is_local(enum ary_op op);

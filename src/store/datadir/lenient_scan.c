@@ -26,11 +26,6 @@ enum {
 	TRAILERS_MAX = 4,
 };
 
-static uint64_t end_of(const struct ary_lenient_scan *scan)
-{
-	return scan->end > 0 ? scan->end : ary_segment_bytes(scan->segment);
-}
-
 /* Returns the bytes in SCAN's read buffer from the file offset `scan->at` on. */
 static struct ary_bytes rest_of(const struct ary_lenient_scan *scan)
 {
@@ -66,7 +61,8 @@ static enum ary_status read_bytes(struct ary_file *file, uint64_t offset, uint8_
 static bool is_filled(const struct ary_lenient_scan *scan)
 {
 	struct ary_bytes rest = rest_of(scan);
-	return rest.size >= ARY_RECORD_LINE_BYTES_MAX || scan->at + rest.size == end_of(scan) ||
+	return rest.size >= ARY_RECORD_LINE_BYTES_MAX ||
+	       scan->at + rest.size == ary_segment_bytes(scan->segment) ||
 	       (scan->has_short_window && memchr(rest.data, '\n', rest.size) != NULL);
 }
 
@@ -80,7 +76,8 @@ static enum ary_status fill(struct ary_lenient_scan *scan, struct ary_error *err
 		struct ary_bytes rest = rest_of(scan);
 		uint64_t offset = scan->at + rest.size;
 		size_t room = scan->has_short_window ? SHORT_READ_BYTES : WINDOW_BYTES - rest.size;
-		size_t wanted = (size_t)ary_min_u64(end_of(scan) - offset, room);
+		size_t wanted =
+			(size_t)ary_min_u64(ary_segment_bytes(scan->segment) - offset, room);
 		memmove(scan->data, rest.data, rest.size);
 		scan->data_offset = scan->at;
 		scan->size = rest.size;
@@ -185,7 +182,7 @@ static size_t damage_size(struct ary_bytes rest, bool is_at_eof)
 enum ary_status ary_lenient_scan_next(struct ary_lenient_scan *scan, bool *found_out,
 				      struct ary_lenient_line *out, struct ary_error *err)
 {
-	uint64_t file_bytes = end_of(scan);
+	uint64_t file_bytes = ary_segment_bytes(scan->segment);
 	*found_out = false;
 	while (scan->at < file_bytes) {
 		enum ary_status status = fill(scan, err);
@@ -208,23 +205,9 @@ enum ary_status ary_lenient_scan_next(struct ary_lenient_scan *scan, bool *found
 	return ARY_OK;
 }
 
-void ary_lenient_scan_ahead(const struct ary_lenient_scan *scan, struct ary_lenient_scan *out)
-{
-	*out = (struct ary_lenient_scan){
-		.segment = scan->segment,
-		.at = scan->at,
-		.end = scan->data_offset + scan->size,
-		.data_offset = scan->data_offset,
-		.data = scan->data,
-		.size = scan->size,
-	};
-}
-
 void ary_lenient_scan_release(struct ary_lenient_scan *scan)
 {
-	/* A scan with `end` set comes from ary_lenient_scan_ahead, and only borrows `data`. */
-	if (scan->end == 0)
-		free(scan->data);
+	free(scan->data);
 	ary_buf_release(&scan->line);
 	ary_buf_release(&scan->scratch);
 }

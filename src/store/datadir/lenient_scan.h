@@ -32,11 +32,10 @@ struct ary_lenient_scan {
 	struct ary_segment *segment;
 	ary_lenient_scan_on_damage on_damage; /* may be NULL */
 	void *context;
-	/* Buffer little more than one line, to save memory. Not for ary_lenient_scan_ahead. */
+	/* Buffer little more than one line, to save memory. */
 	bool has_short_window;
 	/* Private state. */
 	uint64_t at;	      /* file offset; everything before it has been returned */
-	uint64_t end;	      /* file offset at which the scan stops; 0: at the end of the file */
 	uint64_t data_offset; /* file offset of `data`, the read window */
 	uint8_t *data;
 	size_t size;
@@ -49,11 +48,6 @@ struct ary_lenient_scan {
 ARY_MUST_CHECK enum ary_status ary_lenient_scan_next(struct ary_lenient_scan *scan, bool *found_out,
 						     struct ary_lenient_line *out,
 						     struct ary_error *err);
-
-/* Starts OUT as a lookahead scan over the bytes that SCAN has buffered after its last line. That is
- * usually about ARY_RECORD_LINE_BYTES_MAX or more. OUT borrows the buffer, so SCAN must not advance
- * before OUT is released. */
-void ary_lenient_scan_ahead(const struct ary_lenient_scan *scan, struct ary_lenient_scan *out);
 
 void ary_lenient_scan_release(struct ary_lenient_scan *scan);
 

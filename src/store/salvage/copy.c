@@ -7,76 +7,6 @@
 #include "log/placement_map.h"
 #include "store/commit/append.h"
 
-/* ---- Misplaced lines: intact, but out of seq order ---- */
-
-static bool has_data(const struct ary_record *record)
-{
-	return record->op == ARY_OP_PART || record->key.size > 0;
-}
-
-/* Searches the next *LEFT bytes of SCAN for a data line whose seq is below SEQ, but above that of
- * the last copied line. If there is one, the line with SEQ is misplaced: sets `copy->misplaced_seq`
- * to SEQ. */
-static enum ary_status find_lower_seq(struct ary_salvage_copy *copy, struct ary_lenient_scan *scan,
-				      uint64_t seq, uint64_t *left, struct ary_error *err)
-{
-	struct ary_lenient_line next;
-	bool found = true;
-	while (*left > 0) {
-		enum ary_status status = ary_lenient_scan_next(scan, &found, &next, err);
-		if (!found)
-			return status;
-		*left -= ary_min_u64(*left, next.size);
-		if (!has_data(&next.record) || next.record.seq <= copy->output.seq ||
-		    next.record.seq >= seq)
-			continue;
-		copy->misplaced_seq = seq;
-		*left = 0;
-	}
-	return ARY_OK;
-}
-
-/* Detects a misdirected write, which the disk has put at the wrong place. SEQ belongs to the first
- * data line after damage. If a line with a lower seq follows soon, the line with SEQ is too early
- * in the log. Copying it would lose the lower line, because seqs must rise. */
-static enum ary_status look_ahead(struct ary_salvage_copy *copy, uint64_t seq,
-				  struct ary_error *err)
-{
-	uint64_t left = UINT64_C(256) << 10;
-	struct ary_lenient_scan scan;
-	copy->misplaced_seq = 0;
-	ary_lenient_scan_ahead(copy->scan, &scan);
-	enum ary_status status = find_lower_seq(copy, &scan, seq, &left, err);
-	ary_lenient_scan_release(&scan);
-	for (size_t i = copy->position + 1;
-	     status == ARY_OK && left > 0 && i < copy->inventory.segment_count; i++) {
-		scan = (struct ary_lenient_scan){.at = 0};
-		status = ary_segment_open(copy->dir, copy->inventory.segments[i], 0, &scan.segment,
-					  err);
-		if (status == ARY_OK)
-			status = find_lower_seq(copy, &scan, seq, &left, err);
-		ary_lenient_scan_release(&scan);
-		ary_segment_unref(scan.segment);
-	}
-	return status;
-}
-
-/* Sets *FITS_OUT to whether LINE, a data line, is in the right place in the log, judging by its
- * seq. */
-static enum ary_status check_fit(struct ary_salvage_copy *copy, const struct ary_lenient_line *line,
-				 bool *fits_out, struct ary_error *err)
-{
-	enum ary_status status = ARY_OK;
-	uint64_t seq = line->record.seq;
-	if (copy->is_after_damage && seq > copy->output.seq)
-		status = look_ahead(copy, seq, err);
-	copy->is_after_damage = false;
-	if (seq < copy->misplaced_seq)
-		copy->misplaced_seq = 0;
-	*fits_out = seq > copy->output.seq && copy->misplaced_seq == 0;
-	return status;
-}
-
 /* ---- One line ---- */
 
 /* Handles LINE, which changes the placement map of a shard. The latest map may be lost, so the new
@@ -135,19 +65,6 @@ static enum ary_status copy_line(struct ary_salvage_copy *copy, const struct ary
 	return ary_salvage_output_add(&copy->output, line->line, record->seq, err);
 }
 
-static enum ary_status visit_data(struct ary_salvage_copy *copy,
-				  const struct ary_lenient_line *line, struct ary_error *err)
-{
-	bool fits;
-	enum ary_status status = check_fit(copy, line, &fits, err);
-	if (status != ARY_OK)
-		return status;
-	if (fits)
-		return copy_line(copy, line, err);
-	ary_losses_add_misplaced(&copy->losses, line);
-	return ARY_OK;
-}
-
 /* Handles a Placement record with SEQ. Such a record says that a cluster is sharded from there on,
  * even if the format version of its segments does not say so yet. So this marks the new store as a
  * shard. */
@@ -174,12 +91,20 @@ static enum ary_status visit_record(struct ary_salvage_copy *copy,
 				    const struct ary_lenient_line *line, struct ary_error *err)
 {
 	const struct ary_record *record = &line->record;
+	bool fits;
+	enum ary_status status =
+		ary_salvage_order_check(&copy->order, copy->position, line, &fits, err);
+	if (status != ARY_OK)
+		return status;
 	switch (record->op) {
 	case ARY_OP_SET:
 	case ARY_OP_RM:
 	case ARY_OP_EXPIRE:
 	case ARY_OP_PART:
-		return visit_data(copy, line, err);
+		if (fits)
+			return copy_line(copy, line, err);
+		ary_losses_add_misplaced(&copy->losses, line);
+		return ARY_OK;
 	case ARY_OP_LOG:
 	case ARY_OP_BASE:
 	case ARY_OP_MERGE:
@@ -209,8 +134,6 @@ static enum ary_status visit_line(struct ary_salvage_copy *copy,
 				  const struct ary_lenient_line *line, struct ary_error *err)
 {
 	const struct ary_record *record = &line->record;
-	if (ary_losses_suspect_damage(&copy->losses, line))
-		copy->is_after_damage = true;
 	ary_losses_note_line(&copy->losses, line);
 	copy->lines++;
 	copy->seq_seen = ary_max_u64(copy->seq_seen, record->seq);
@@ -248,8 +171,6 @@ static enum ary_status copy_segment(struct ary_salvage_copy *copy, bool is_last,
 		return status;
 	uint64_t bytes = ary_segment_bytes(scan.segment);
 	bool found = true;
-	/* cppcheck-suppress autoVariables ; only functions that this one calls look at it */
-	copy->scan = &scan;
 	copy->is_sealed = false;
 	ary_losses_begin_segment(&copy->losses, number);
 	for (uint64_t lines = 1; status == ARY_OK && found; lines++) {
@@ -325,6 +246,7 @@ enum ary_status ary_salvage_copy_all(struct ary_salvage_copy *copy, struct ary_e
 	enum ary_status status =
 		ary_random(copy->options->env, secret->bytes, sizeof(secret->bytes), err);
 	copy->parts = (struct ary_validator_parts){.secret = *secret, .with_values = true};
+	copy->order = (struct ary_salvage_order){.dir = copy->dir, .inventory = inventory};
 	copy->output.version = inventory->is_sharded ? ARY_FORMAT_VERSION_SHARDED
 						     : ARY_FORMAT_VERSION;
 	if (status == ARY_OK)
@@ -344,6 +266,7 @@ enum ary_status ary_salvage_copy_all(struct ary_salvage_copy *copy, struct ary_e
 void ary_salvage_copy_release(struct ary_salvage_copy *copy)
 {
 	ary_validator_parts_release(&copy->parts);
+	ary_salvage_order_release(&copy->order);
 	ary_losses_release(&copy->losses);
 	ary_salvage_output_release(&copy->output);
 	ary_inventory_release(&copy->inventory);

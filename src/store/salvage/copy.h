@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: MIT */
-/* The single pass of a salvage over the damaged segments. It copies each intact data line with a
- * rising seq to the new store, except values that lack parts. It collects the losses in a list.
+/* The pass of a salvage over the damaged segments. It copies each intact data line that is in
+ * order to the new store, except values that lack parts. It collects the losses in a list.
  *
  * This pass does not decide which value a key has. Log replay does that when the new store is
  * opened, as for any other store.
  *
- * Threads: one for each struct. Memory: see store/datadir/lenient_scan.h, losses.h and, for values
- * in parts, store/datadir/validate.h. */
+ * Threads: one for each struct. Memory: see store/datadir/lenient_scan.h, losses.h, order.h and,
+ * for values in parts, store/datadir/validate.h. */
 #ifndef ARY_STORE_SALVAGE_COPY_H
 #define ARY_STORE_SALVAGE_COPY_H
 
@@ -14,6 +14,7 @@
 #include "store/datadir/inventory.h"
 #include "store/datadir/validate.h"
 #include "store/salvage/losses.h"
+#include "store/salvage/order.h"
 #include "store/salvage/output.h"
 #include "store/salvage/salvage.h"
 
@@ -30,14 +31,10 @@ struct ary_salvage_copy {
 	uint64_t lines; /* number of intact lines */
 	/* Private state. */
 	struct ary_validator_parts parts;
+	struct ary_salvage_order order;
 	uint64_t seq_seen; /* the highest seq that any intact line has or refers to */
 	size_t position;   /* the segment being read, as an index into the inventory's list */
-	const struct ary_lenient_scan *scan; /* the scan of that segment */
 	bool is_sealed;
-	bool is_after_damage; /* damage is suspected, and no data line has followed yet */
-	/* Lines with this seq or a higher one are not copied for now, because a line with a lower
-	 * seq is still to come. 0: no such line is known. */
-	uint64_t misplaced_seq;
 	uint64_t done_bytes;
 };
 

@@ -315,11 +315,6 @@ static void note_proof(struct ary_losses *losses, const struct ary_lenient_line 
 		losses->proof_offset = line->offset;
 }
 
-static bool is_header(enum ary_op op)
-{
-	return op == ARY_OP_LOG || op == ARY_OP_BASE || op == ARY_OP_MERGE;
-}
-
 /* Records a loss if whole lines may be missing right before LINE, although no byte is damaged
  * there. The missing lines have seqs below BEFORE. Returns true if the recorded loss is only a
  * suspicion, which other evidence must confirm. */
@@ -328,7 +323,8 @@ static bool note_gap(struct ary_losses *losses, const struct ary_lenient_line *l
 {
 	bool has_gap = losses->is_plain && before > losses->seq + 1;
 	bool is_certain = line->offset == 0 || losses->is_replicated || losses->batch != 0;
-	if (is_header(line->record.op) || losses->is_in_damage || (!has_gap && line->offset > 0))
+	if (ary_record_is_header(line->record.op) || losses->is_in_damage ||
+	    (!has_gap && line->offset > 0))
 		return false;
 	if (!is_certain && before - losses->seq >= ARY_SEQ_JUMP_MIN) {
 		losses->has_jump = true;
@@ -366,13 +362,6 @@ void ary_losses_end_segment(struct ary_losses *losses, uint64_t durable_bytes, u
 
 /* ---- Intact lines ---- */
 
-bool ary_losses_suspect_damage(const struct ary_losses *losses, const struct ary_lenient_line *line)
-{
-	bool lacks_header = line->offset == 0 && !is_header(line->record.op);
-	bool has_gap = losses->is_plain && ary_record_before(&line->record) > losses->seq;
-	return losses->is_in_damage || lacks_header || has_gap;
-}
-
 void ary_losses_note_line(struct ary_losses *losses, const struct ary_lenient_line *line)
 {
 	const struct ary_record *record = &line->record;
@@ -381,7 +370,7 @@ void ary_losses_note_line(struct ary_losses *losses, const struct ary_lenient_li
 	losses->is_replicated = losses->is_replicated || record->term > 0 ||
 				record->has_committed ||
 				ary_record_version_is_replicated(record->version);
-	if (is_header(record->op) && record->log != losses->segment) {
+	if (ary_record_is_header(record->op) && record->log != losses->segment) {
 		(void)ary_losses_add_damage(losses, line->offset, line->line);
 		return;
 	}

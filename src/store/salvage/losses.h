@@ -64,11 +64,6 @@ void ary_losses_add_segments(struct ary_losses *losses, uint64_t first, uint64_t
  * ary_lenient_scan_on_damage callback, whose CONTEXT is the struct ary_losses. */
 bool ary_losses_add_damage(void *context, uint64_t offset, struct ary_bytes bytes);
 
-/* Whether LINE, the next intact line, may follow damage: damaged bytes, a missing header, or a gap
- * in the seqs. Gaps in a merged segment do not count, because any line there may follow one. */
-bool ary_losses_suspect_damage(const struct ary_losses *losses,
-			       const struct ary_lenient_line *line);
-
 /* Records that LINE is the next intact line. Any damaged region before LINE ends here. The header
  * of another segment counts as damage instead, because it has replaced lines of this one. */
 void ary_losses_note_line(struct ary_losses *losses, const struct ary_lenient_line *line);

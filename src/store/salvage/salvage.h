@@ -6,12 +6,12 @@
  * The new store is not replicated, even if the damaged one belonged to a cluster. Uncommitted Raft
  * entries are kept, because one of them may have been acknowledged.
  *
- * All segments in use are read once, to their ends, whatever is damaged in them. A line is intact
- * if its checksum matches, even if its newline or the one before it is damaged. The new store gets
- * every intact Set, Part, Rm and Expire, byte for byte, with two exceptions:
+ * All segments in use are read to their ends, whatever is damaged in them. A line is intact if its
+ * checksum matches, even if its newline or the one before it is damaged. The new store gets every
+ * intact Set, Part, Rm and Expire, byte for byte, with two exceptions:
  * - A Set is left out if a part of its value is missing. Its key then keeps its previous value.
  * - A line is left out if its seq does not fit between those around it. It is then a misdirected
- *   write of the disk, or comes from another store.
+ *   write of the disk, or comes from another store (order.h).
  *
  * So log replay finds the newest intact value of each key, as in any other store, and the values
  * keep their seqs. A Set may still have the `batch` field of a batch whose other lines are lost. If
@@ -19,7 +19,7 @@
  * that are missing entirely leave no damaged bytes; losses.h says how they are found.
  *
  * Threads: one for each call, and those of the new store while that is read back.
- * Memory: 16 MiB, and then that of a server with the same keys. */
+ * Memory: 16 MiB and the longest line, and then that of a server with the same keys. */
 #ifndef ARY_STORE_SALVAGE_SALVAGE_H
 #define ARY_STORE_SALVAGE_SALVAGE_H
 
