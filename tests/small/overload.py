@@ -3,13 +3,17 @@
 
 A closed loop finds the capacity, and an open loop then sends three times as much. The server has a
 fifth of a CPU, so that this client is fast enough. The lists are compressed, so that they cost much
-more than a TLS handshake, which no 503 can save."""
+more than a TLS handshake, which no 503 can save.
+
+The speed of a shared host drifts between the two loops. So the cases take turns for several rounds,
+and a case's goodput is its median. Probes and writes must work in every round."""
 import asyncio
 import collections
 import contextlib
 import re
 import resource
 import secrets
+import statistics
 import sys
 import time
 
@@ -20,6 +24,7 @@ from traffic import Certificate
 LIST = "GET /keys?prefix=items/&include=value&limit=1000"
 TIMEOUT_SECONDS, PROBE_TIMEOUT_SECONDS, CAPACITY_SECONDS = 2, 5, 5
 GOODPUT_MIN = 0.7
+ROUNDS = 3
 
 
 class Throttled(Node):
@@ -83,6 +88,7 @@ class Clients:
 
 
 async def measure(node, keeps_alive, seconds):
+    """Returns the goodput, and whether all probes, all writes and a later list have succeeded."""
     clients, others = Clients(node, keeps_alive), Clients(node, False)
     capacity = await clients.capacity()
     lists, probes, writes = await asyncio.gather(
@@ -93,11 +99,9 @@ async def measure(node, keeps_alive, seconds):
     for _, writer in clients.idle:
         writer.transport.abort()
     goodput = lists[200] / seconds / capacity
-    is_good = goodput >= GOODPUT_MIN and probes[200] == writes[200] == seconds and after == 200
-    print(f"{'ok' if is_good else 'FAILED'}: {node.name}: {goodput:.0%} of {capacity:.0f} lists a "
-          f"second; lists {dict(lists)}, probes {dict(probes)}, writes {dict(writes)}, "
-          f"afterwards {after}", flush=True)
-    return is_good
+    print(f"{node.name}: {goodput:.0%} of {capacity:.1f} lists a second; lists {dict(lists)}, "
+          f"probes {dict(probes)}, writes {dict(writes)}, afterwards {after}", flush=True)
+    return goodput, probes[200] == writes[200] == seconds and after == 200
 
 
 def run_case(program, scheme, connections, seconds):
@@ -113,10 +117,22 @@ def run_case(program, scheme, connections, seconds):
         return asyncio.run(measure(node, connections == "keep-alive", seconds))
 
 
+def judge(case, rounds):
+    goodputs, successes = zip(*rounds)
+    median = statistics.median(goodputs)
+    is_good = median >= GOODPUT_MIN and all(successes)
+    print(f"{'ok' if is_good else 'FAILED'}: {'-'.join(case)}: a median of {median:.0%}, and other "
+          f"requests succeeded in {sum(successes)} of {len(rounds)} rounds")
+    return is_good
+
+
 def main(program, seconds):
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
-    results = [run_case(program, scheme, connections, int(seconds))
-               for scheme in ("http", "https") for connections in ("new", "keep-alive")]
+    cases = [(scheme, connections)
+             for scheme in ("http", "https") for connections in ("new", "keep-alive")]
+    rounds = [{case: run_case(program, *case, int(seconds)) for case in cases}
+              for _ in range(ROUNDS)]
+    results = [judge(case, [each[case] for each in rounds]) for case in cases]
     print(f"{results.count(True)} passed, {results.count(False)} failed")
     return not all(results)
 
