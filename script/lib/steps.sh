@@ -9,6 +9,8 @@
 . "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 # shellcheck source=script/lib/shared-steps.sh
 . "$root/script/lib/shared-steps.sh"
+# shellcheck source=script/lib/deadline.sh
+. "$root/script/lib/deadline.sh"
 passed=0
 failed=0
 verdicts=()
@@ -16,6 +18,7 @@ verdicts=()
 # Runs step $1, and notes its status, its seconds and its processor's seconds for count_step. It is
 # a subshell, so that a step that calls `die` does not end the others.
 time_step() (
+	! is_overdue || { say "not run, because the time is up"; exit; }
 	status=0
 	TIMEFORMAT='%0R %0U %0S'
 	{ took=$({ time ("step_$1" >&3 2>&1 3>&- </dev/null); } 2>&1) || status=$?; } 3>&1
@@ -99,9 +102,9 @@ list_steps() {
 # run_steps LOG-FOLDER STEP...: runs steps one after the other. Those with a plus sign before their
 # names are a second row, which runs in the background from the place of the first of them on. Those
 # with a minus sign are a third row, which runs from the start at the lowest priority. The last line
-# is "N passed, N failed". Fails if any step did.
+# is "N passed, N failed". Fails if any step did, or if the run has missed its deadline.
 run_steps() {
-	local name beside=() idle=() row='' idle_row
+	local name beside=() idle=() row='' idle_row rest
 	logs=$root/build/$1
 	shift
 	mkdir -p "$logs"
@@ -113,6 +116,7 @@ run_steps() {
 		[[ $name != +* ]] || beside+=("${name#+}")
 		[[ $name != -* ]] || idle+=("${name#-}")
 	done
+	start_watchdog "$@"
 	run_idle "${idle[@]}" &
 	idle_row=$!
 	for name; do
@@ -123,9 +127,13 @@ run_steps() {
 			row=$!
 		fi
 	done
+	rest=$(unfinished_steps "${beside[@]}" "${idle[@]}")
+	[[ -z $rest ]] || is_overdue || say "waiting for the steps in the background: $rest"
 	wait "$idle_row" ${row:+"$row"}
+	stop_watchdog
 	show_beside "${beside[@]}" "${idle[@]}"
 	printf '\n######## %s after the start\n' "$(as_minutes $SECONDS)"
+	! is_overdue || { cat "$overdue_report"; failed=$((failed + 1)); }
 	printf '%s\n' "${verdicts[@]}"
 	printf '%d passed, %d failed\n' "$passed" "$failed"
 	((failed == 0))
