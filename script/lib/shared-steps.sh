@@ -57,9 +57,8 @@ upgrade_from_releases() (
 				in_memory "$root/tests/cli/backup/released" "$old" "$new" "$commit"
 			;;
 		esac
-		[[ $commit != a52d0da0* ]] || check "the record of $commit has its schemas" \
-			is_record_of "$commit"
 	done
+	check "the record of 0.4.0 has its schemas" is_record_of a52d0da0
 	printf '%d passed, %d failed\n' "$passed" "$failed"
 	((failed == 0))
 )
