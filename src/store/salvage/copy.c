@@ -87,24 +87,18 @@ static enum ary_status fail_unsupported(const struct ary_salvage_copy *copy,
 			copy->losses.segment, line->offset);
 }
 
+/* FITS says whether LINE is in order. */
 static enum ary_status visit_record(struct ary_salvage_copy *copy,
-				    const struct ary_lenient_line *line, struct ary_error *err)
+				    const struct ary_lenient_line *line, bool fits,
+				    struct ary_error *err)
 {
 	const struct ary_record *record = &line->record;
-	bool fits;
-	enum ary_status status =
-		ary_salvage_order_check(&copy->order, copy->position, line, &fits, err);
-	if (status != ARY_OK)
-		return status;
 	switch (record->op) {
 	case ARY_OP_SET:
 	case ARY_OP_RM:
 	case ARY_OP_EXPIRE:
 	case ARY_OP_PART:
-		if (fits)
-			return copy_line(copy, line, err);
-		ary_losses_add_misplaced(&copy->losses, line);
-		return ARY_OK;
+		return fits ? copy_line(copy, line, err) : ARY_OK;
 	case ARY_OP_LOG:
 	case ARY_OP_BASE:
 	case ARY_OP_MERGE:
@@ -134,7 +128,15 @@ static enum ary_status visit_line(struct ary_salvage_copy *copy,
 				  const struct ary_lenient_line *line, struct ary_error *err)
 {
 	const struct ary_record *record = &line->record;
-	ary_losses_note_line(&copy->losses, line);
+	bool fits;
+	enum ary_status status =
+		ary_salvage_order_check(&copy->order, copy->position, line, &fits, err);
+	if (status != ARY_OK)
+		return status;
+	if (fits)
+		ary_losses_note_line(&copy->losses, line);
+	else
+		ary_losses_note_misplaced(&copy->losses, line);
 	copy->lines++;
 	copy->seq_seen = ary_max_u64(copy->seq_seen, record->seq);
 	copy->output.latest_ms = ary_max_u64(copy->output.latest_ms, record->time_ms);
@@ -142,7 +144,7 @@ static enum ary_status visit_line(struct ary_salvage_copy *copy,
 	 * the store has ever seen, not the time when it was written. */
 	if (record->op != ARY_OP_MARK || record->clean || record->durability.size > 0)
 		copy->output.last_ms = record->time_ms;
-	return visit_record(copy, line, err);
+	return visit_record(copy, line, fits, err);
 }
 
 /* ---- All segments ---- */

@@ -66,21 +66,33 @@ void ary_losses_add(struct ary_losses *losses, const struct ary_loss *loss)
 	losses->first_open = count_of(losses);
 }
 
-void ary_losses_add_misplaced(struct ary_losses *losses, const struct ary_lenient_line *line)
+/* Returns the last loss, if it is a run of misplaced lines that ends at OFFSET; otherwise NULL. */
+static struct ary_loss *run_before(const struct ary_losses *losses, uint64_t offset)
 {
 	size_t count = count_of(losses);
 	struct ary_loss *last = count > 0 ? &entries_of(losses)[count - 1].loss : NULL;
 	if (last != NULL && last->kind == ARY_LOSS_MISPLACED && last->segment == losses->segment &&
-	    last->offset + last->size == line->offset) {
-		last->size += line->size;
+	    last->offset + last->size == offset)
+		return last;
+	return NULL;
+}
+
+void ary_losses_add_misplaced(struct ary_losses *losses, const struct ary_lenient_line *line)
+{
+	struct ary_loss *run = run_before(losses, line->offset);
+	bool has_open_region = losses->first_open < count_of(losses);
+	if (run != NULL) {
+		run->size += line->size;
 		return;
 	}
-	ary_losses_add(losses, &(struct ary_loss){
-				       .kind = ARY_LOSS_MISPLACED,
-				       .segment = losses->segment,
-				       .offset = line->offset,
-				       .size = line->size,
-			       });
+	(void)add(losses, &(struct ary_loss){
+				  .kind = ARY_LOSS_MISPLACED,
+				  .segment = losses->segment,
+				  .offset = line->offset,
+				  .size = line->size,
+			  });
+	if (!has_open_region)
+		losses->first_open = count_of(losses);
 }
 
 void ary_losses_note_copied(struct ary_losses *losses, const struct ary_record *record)
@@ -118,6 +130,9 @@ void ary_losses_add_segments(struct ary_losses *losses, uint64_t first, uint64_t
 }
 
 /* ---- What can still be read of a damaged line ---- */
+
+/* The highest value of --max-key-bytes. */
+enum { KEY_BYTES_MAX = 4096 };
 
 /* Returns the text in BYTES between NAME and the next quote; empty if there is none. */
 static struct ary_bytes text_after(struct ary_bytes bytes, const char *name)
@@ -176,6 +191,9 @@ static void add_line(struct ary_losses *losses, uint64_t offset, struct ary_byte
 		memcpy(loss.command, command.data, command.size);
 	if (!read_key(bytes, &key))
 		losses->lacks_memory = true;
+	/* Such a key comes from another line, whose rest has replaced that of this one. */
+	if (key.size > KEY_BYTES_MAX || strcmp(loss.command, "Part") == 0)
+		key.size = 0;
 	loss.key = ary_buf_view(&key);
 	if (loss.command[0] != '\0' || loss.key.size > 0)
 		(void)add(losses, &loss);
@@ -228,13 +246,16 @@ void ary_losses_add_missing_seal(struct ary_losses *losses, uint64_t end)
 bool ary_losses_add_damage(void *context, uint64_t offset, struct ary_bytes bytes)
 {
 	struct ary_losses *losses = context;
+	/* A misplaced block ends with the start of a line, which is not lost. */
+	bool is_misplaced = run_before(losses, offset) != NULL;
 	struct entry *region = region_at(losses, offset);
 	if (region == NULL)
 		return false;
 	region->loss.size = offset + bytes.size - region->loss.offset;
 	if (bytes.data[0] != '\n') {
 		region->is_blank = false;
-		add_line(losses, offset, bytes);
+		if (!is_misplaced)
+			add_line(losses, offset, bytes);
 	}
 	return !losses->lacks_memory;
 }
@@ -362,6 +383,16 @@ void ary_losses_end_segment(struct ary_losses *losses, uint64_t durable_bytes, u
 
 /* ---- Intact lines ---- */
 
+void ary_losses_note_misplaced(struct ary_losses *losses, const struct ary_lenient_line *line)
+{
+	struct entry *region = line->offset == 0 ? region_at(losses, 0) : NULL;
+	if (region != NULL)
+		region->loss.is_gap = true;
+	ary_losses_add_misplaced(losses, line);
+	losses->lines++;
+	losses->end = line->offset + line->size;
+}
+
 void ary_losses_note_line(struct ary_losses *losses, const struct ary_lenient_line *line)
 {
 	const struct ary_record *record = &line->record;
@@ -370,7 +401,8 @@ void ary_losses_note_line(struct ary_losses *losses, const struct ary_lenient_li
 	losses->is_replicated = losses->is_replicated || record->term > 0 ||
 				record->has_committed ||
 				ary_record_version_is_replicated(record->version);
-	if (ary_record_is_header(record->op) && record->log != losses->segment) {
+	if (ary_record_is_header(record->op) &&
+	    (record->log != losses->segment || losses->lines > 0)) {
 		(void)ary_losses_add_damage(losses, line->offset, line->line);
 		return;
 	}

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Collects the losses while a damaged store is read, and finds the seqs between which each lies. A
- * region is a stretch of damaged or missing bytes between two intact lines.
+ * region is a stretch of damaged or missing bytes between two intact lines. Misplaced lines do not
+ * end a region, because their seqs say nothing about the lines that they have replaced.
  *
  * A region need not be a loss. Seqs rise, so if the lines around it have consecutive seqs, no
  * record was between them.
@@ -47,7 +48,7 @@ struct ary_losses {
 	 * previous seq */
 	bool is_replicated;
 	bool is_in_damage;	 /* the last bytes read belong to no intact line */
-	uint64_t seq;		 /* seq of the last intact line */
+	uint64_t seq;		 /* seq of the last intact line that is in order */
 	uint64_t end;		 /* the offset after the last intact line */
 	uint64_t batch;		 /* last seq of the batch that is still unfinished; 0: none */
 	uint64_t batch_reported; /* the last batch that was recorded as incomplete */
@@ -64,9 +65,12 @@ void ary_losses_add_segments(struct ary_losses *losses, uint64_t first, uint64_t
  * ary_lenient_scan_on_damage callback, whose CONTEXT is the struct ary_losses. */
 bool ary_losses_add_damage(void *context, uint64_t offset, struct ary_bytes bytes);
 
-/* Records that LINE is the next intact line. Any damaged region before LINE ends here. The header
- * of another segment counts as damage instead, because it has replaced lines of this one. */
+/* Records that LINE is the next intact line. Any damaged region before LINE ends here. A second
+ * header, or that of another segment, counts as damage instead, because it has replaced lines. */
 void ary_losses_note_line(struct ary_losses *losses, const struct ary_lenient_line *line);
+
+/* Replaces ary_losses_note_line for a LINE that is out of order, and records it as a loss. */
+void ary_losses_note_misplaced(struct ary_losses *losses, const struct ary_lenient_line *line);
 
 /* Ends the current segment. DURABLE_BYTES and SEQ come from the file WATERMARK: that many bytes of
  * the segment were synced, up to the line with SEQ. DURABLE_BYTES is 0 if WATERMARK is about
@@ -83,8 +87,8 @@ void ary_losses_finish(struct ary_losses *losses, uint64_t seq);
  * damaged regions before that line are closed. */
 void ary_losses_add(struct ary_losses *losses, const struct ary_loss *loss);
 
-/* Records the loss of LINE, which was not copied: it is intact, but cannot belong at this position
- * in the log. */
+/* Records the loss of LINE, which was not copied: it is intact and in order, but cannot belong at
+ * this position in the log. Call ary_losses_note_line for it first. */
 void ary_losses_add_misplaced(struct ary_losses *losses, const struct ary_lenient_line *line);
 
 /* Notes that RECORD was copied to the new store. */

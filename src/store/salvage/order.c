@@ -211,17 +211,20 @@ enum ary_status ary_salvage_order_check(struct ary_salvage_order *order, size_t 
 {
 	const struct ary_record *record = &line->record;
 	bool is_above = record->seq > order->data_seq;
-	*fits_out = is_above && ary_record_before(record) == order->seq;
-	if (is_above && !*fits_out && has_data(record)) {
+	bool continues = is_above && ary_record_before(record) == order->seq;
+	/* A replicated store's Mark or Seal repeats the seq before it. */
+	bool repeats = !has_data(record) && record->seq == order->seq;
+	*fits_out = continues || repeats || ary_record_is_header(record->op);
+	if (is_above && !*fits_out) {
 		enum ary_status status = advance(order, segment, line->offset, err);
 		if (status != ARY_OK)
 			return status;
 		*fits_out = fits(order->ahead, order->data_seq, record->seq);
 	}
-	if (*fits_out)
+	if (continues)
 		order->seq = record->seq;
 	if (*fits_out && has_data(record))
-		order->data_seq = record->seq;
+		order->seq = order->data_seq = record->seq;
 	return ARY_OK;
 }
 

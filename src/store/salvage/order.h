@@ -35,8 +35,8 @@ struct ary_salvage_order {
 };
 
 /* Call this for each intact LINE, in log order. SEGMENT is its segment, as an index into the
- * inventory. For a Set, Part, Rm or Expire, sets *FITS_OUT to whether LINE is in order. The
- * seqs of the data lines that fit rise. IO, NO_MEMORY. */
+ * inventory. Sets *FITS_OUT to whether LINE is in order. The seqs of the data lines that fit rise.
+ * A control record fits if its seq lies between theirs, and a header always does. IO, NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_salvage_order_check(struct ary_salvage_order *order,
 						       size_t segment,
 						       const struct ary_lenient_line *line,

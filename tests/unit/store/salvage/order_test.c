@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: if intact lines are out of order, a salvage drops only the misplaced ones, in merges as
- * in other segments. */
+ * in other segments. Its report has the records that they replaced, and no others. */
 /* Tier: tsan */
 #include <stdio.h>
 #include <string.h>
@@ -16,11 +16,30 @@
 GROUP(test_print_errors_only, NULL);
 EACH(store_test_setup, store_test_teardown);
 
-enum { KEYS = 60, RUN_LINES_MAX = ARY_SALVAGE_ORDER_LINES / 4 };
+enum { KEYS = 60, RUN_LINES_MAX = ARY_SALVAGE_ORDER_LINES / 4, LOSSES_MAX = 20 };
 
-static void count_misplaced(void *context, const struct ary_loss *loss)
+static struct ary_loss losses[LOSSES_MAX];
+static size_t loss_count;
+
+static void note_loss(void *context, const struct ary_loss *loss)
 {
 	*(unsigned *)context += loss->kind == ARY_LOSS_MISPLACED;
+	assert_true(loss_count < LOSSES_MAX);
+	losses[loss_count++] = *loss;
+}
+
+/* Returns the only loss of KIND. */
+static const struct ary_loss *only(enum ary_loss_kind kind)
+{
+	size_t count = 0;
+	size_t found = 0;
+
+	for (size_t i = 0; i < loss_count; i++) {
+		count += losses[i].kind == kind;
+		found = losses[i].kind == kind ? i : found;
+	}
+	assert_int_equal(count, 1);
+	return &losses[found];
 }
 
 /* Salvages the store of TEST, which is closed, and opens the new one. Returns how many runs of
@@ -34,12 +53,13 @@ static unsigned salvage(struct store_test *test)
 		.path = test->path,
 		.new_path = tmpdir_join(&test->tmpdir, "new", path),
 		.rotate_bytes = UINT64_C(1) << 30,
-		.lost = count_misplaced,
+		.lost = note_loss,
 		.context = &runs,
 	};
 	struct ary_salvage_report report;
 	struct ary_error err;
 
+	loss_count = 0;
 	if (ary_salvage_store(&options, &report, &err) != ARY_OK)
 		fail_msg("%s", err.text);
 	memcpy(test->path, path, sizeof(path));
@@ -243,4 +263,104 @@ TEST(longest_supported_run_of_misplaced_lines_costs_only_the_replaced_lines)
 		   RUN_LINES_MAX);
 	assert_int_equal(salvage(test), 1);
 	assert_int_equal(store_test_count(test, LINES), LINES - RUN_LINES_MAX);
+}
+
+/* ---- The report ---- */
+
+enum { SEQ_FIRST = 100 };
+
+/* Returns a segment whose line N has the seq SEQ_FIRST + N. Every seventh line is a Mark. */
+static struct ary_buf make_numbered_log(void)
+{
+	struct ary_buf log = {0};
+
+	append_record(&log, (struct ary_record){.seq = SEQ_FIRST,
+						.op = ARY_OP_LOG,
+						.version = 1,
+						.durability = ary_bytes_of("always")});
+	for (uint64_t line = 1; line < KEYS; line++) {
+		if (line % 7 == 0)
+			append_record(&log, (struct ary_record){.seq = SEQ_FIRST + line,
+								.op = ARY_OP_MARK});
+		else
+			append_sets(&log, SEQ_FIRST + line, 1);
+	}
+	return log;
+}
+
+/* Copies COUNT lines from line FROM on, and the start of the next one, into the middle of line TO.
+ * Checks that the report has the seqs of the replaced lines, and no others. */
+static void expect_replaced_seqs(struct store_test *test, uint64_t from, uint64_t to,
+				 uint64_t count)
+{
+	enum { HEAD_BYTES = 45 };
+	struct ary_buf log = make_numbered_log();
+	struct ary_bytes view = ary_buf_view(&log);
+	size_t source = from == 0 ? 0 : line_start(view, from) - 2;
+	size_t size = line_start(view, from + count) + HEAD_BYTES - source;
+	size_t target = line_start(view, to) + HEAD_BYTES;
+	uint64_t last = SEQ_FIRST + line_count((struct ary_bytes){log.data, target + size - 1});
+
+	memmove(log.data + target, log.data + source, size);
+	write_store(test, &log, 1);
+	assert_int_equal(salvage(test), 1);
+	assert_int_equal(only(ARY_LOSS_BYTES)->seq_after + 1, SEQ_FIRST + to);
+	assert_int_equal(only(ARY_LOSS_BYTES)->seq_before - 1, last);
+	for (size_t i = 0; i < loss_count; i++)
+		if (losses[i].key.size > 0)
+			assert_in_range(losses[i].seq, SEQ_FIRST + to, last);
+}
+
+TEST(report_of_a_block_replaced_by_an_earlier_one_has_only_the_replaced_seqs)
+{
+	expect_replaced_seqs(*state, 10, 30, 6);
+}
+
+TEST(report_of_a_block_replaced_by_a_later_one_has_only_the_replaced_seqs)
+{
+	expect_replaced_seqs(*state, 45, 15, 6);
+}
+
+TEST(report_of_a_block_replaced_by_the_header_has_only_the_replaced_seqs)
+{
+	expect_replaced_seqs(*state, 0, 30, 6);
+}
+
+TEST(report_of_a_block_replaced_by_a_later_mark_has_only_the_replaced_seqs)
+{
+	expect_replaced_seqs(*state, 49, 15, 1);
+}
+
+/* Replaces a record by a damaged line with COMMAND, which runs into a key of KEY_BYTES. Returns the
+ * size of the key that the report names. */
+static size_t reported_key_bytes(struct store_test *test, const char *command, int key_bytes)
+{
+	struct ary_buf log = make_numbered_log();
+	struct ary_buf changed = {0};
+	char line[4200];
+
+	snprintf(line, sizeof(line), "{\"seq\":102,\"cmd\":\"%s\",\"key\":\"%0*d\"}\n", command,
+		 key_bytes, 0);
+	append_lines(&changed, ary_buf_view(&log), 0, 2);
+	assert_true(ary_buf_append(&changed, ary_bytes_of(line)));
+	append_lines(&changed, ary_buf_view(&log), 3, KEYS - 3);
+	ary_buf_release(&log);
+	write_store(test, &changed, 1);
+	assert_int_equal(salvage(test), 0);
+	return only(ARY_LOSS_LINE)->key.size;
+}
+
+TEST(damaged_part_is_not_reported_with_the_key_of_another_line)
+{
+	assert_int_equal(reported_key_bytes(*state, "Part", 3), 0);
+}
+
+TEST(damaged_set_is_reported_with_its_key_of_4_kib)
+{
+	assert_int_equal(reported_key_bytes(*state, "Set", 4096), 4096);
+}
+
+TEST(damaged_set_is_reported_without_a_key_above_4_kib)
+{
+	assert_int_equal(reported_key_bytes(*state, "Set", 4097), 0);
 }
