@@ -15,6 +15,7 @@ print_loss() {
 		lost++
 		if (loss > worst) {
 			worst = loss
+			sub(/, small$/, ", 100,000 keys", $2)
 			example = sprintf("%s: %.2f times", $2, $1)
 		}
 	}
@@ -28,6 +29,7 @@ print_loss() {
 print_losses() {
 	local peer
 	printf '\n## Where Aryavarth loses\n\n'
+	printf 'A case counts as lost if its ratio is worse by more than 5 %%.\n\n'
 	for peer in nginx Redis etcd; do
 		print_loss "$peer" cpu more 'More processor time per request'
 		print_loss "$peer" rate fewer 'Fewer requests a second'
