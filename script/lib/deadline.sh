@@ -25,7 +25,7 @@ descendants_of() {
 # unfinished_steps STEP...: prints on one line those of the steps that have no result yet.
 unfinished_steps() {
 	local name
-	for name in "${@#[+-]}"; do
+	for name in "${@#[-+^]}"; do
 		[[ -s $logs/$name.result ]] || echo "$name"
 	done | xargs
 }

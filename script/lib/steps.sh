@@ -90,7 +90,7 @@ prefer_system_python() {
 # list_steps STEP...: prints each step with the first line of the comment above its function.
 list_steps() {
 	local name
-	for name in "${@#[+-]}"; do
+	for name in "${@#[-+^]}"; do
 		awk -v name="$name" '
 			$1 == "step_" name "()" { printf "%-12s  %s\n", name, summary; exit }
 			!/^#/ { summary = "" }
@@ -99,24 +99,24 @@ list_steps() {
 	done
 }
 
-# run_steps LOG-FOLDER STEP...: runs steps one after the other. Those with a plus sign before their
-# names are a second row, which runs in the background from the place of the first of them on. Those
-# with a minus sign are a third row, which runs from the start at the lowest priority. The last line
-# is "N passed, N failed". Fails if any step did, or if the run has missed its deadline.
-run_steps() {
-	local name beside=() idle=() row='' idle_row rest
-	logs=$root/build/$1
-	shift
-	mkdir -p "$logs"
-	prefer_system_python "$logs/bin"
+# run_quick STEP...: runs steps one after the other, until one fails.
+run_quick() {
+	local name
 	for name; do
-		declare -F "step_${name#[+-]}" >/dev/null || die "no such step: $name"
-		: >"$logs/${name#[+-]}.log"
-		: >"$logs/${name#[+-]}.result"
+		run_step "$name"
+		((failed == 0)) || return
+	done
+}
+
+# run_rows STEP...: runs steps one after the other. Those with a plus sign before their names are a
+# second row, which runs in the background from the place of the first of them on. Those with a
+# minus sign are a third row, which runs from the start at the lowest priority.
+run_rows() {
+	local name beside=() idle=() row='' idle_row rest
+	for name; do
 		[[ $name != +* ]] || beside+=("${name#+}")
 		[[ $name != -* ]] || idle+=("${name#-}")
 	done
-	start_watchdog "$@"
 	run_idle "${idle[@]}" &
 	idle_row=$!
 	for name; do
@@ -130,8 +130,33 @@ run_steps() {
 	rest=$(unfinished_steps "${beside[@]}" "${idle[@]}")
 	[[ -z $rest ]] || is_overdue || say "waiting for the steps in the background: $rest"
 	wait "$idle_row" ${row:+"$row"}
-	stop_watchdog
 	show_beside "${beside[@]}" "${idle[@]}"
+}
+
+# run_steps LOG-FOLDER STEP...: the steps with a caret before their names are the quick checks. They
+# run first, and if one fails, the run ends there. The others follow, as in run_rows. The last line
+# is "N passed, N failed". Fails if any step did, or if the run has missed its deadline.
+run_steps() {
+	local name quick=() others=()
+	logs=$root/build/$1
+	shift
+	mkdir -p "$logs"
+	prefer_system_python "$logs/bin"
+	for name in "${@#[-+^]}"; do
+		declare -F "step_$name" >/dev/null || die "no such step: $name"
+		: >"$logs/$name.log"
+		: >"$logs/$name.result"
+	done
+	for name; do
+		if [[ $name = ^* ]]; then quick+=("${name#^}"); else others+=("$name"); fi
+	done
+	start_watchdog "$@"
+	if run_quick "${quick[@]}"; then
+		run_rows "${others[@]}"
+	else
+		verdicts+=("A quick check has failed, so the later steps did not run.")
+	fi
+	stop_watchdog
 	printf '\n######## %s after the start\n' "$(as_minutes $SECONDS)"
 	! is_overdue || { cat "$overdue_report"; failed=$((failed + 1)); }
 	printf '%s\n' "${verdicts[@]}"

@@ -56,6 +56,9 @@ for step in blocks stops +blocks +stops -blocks -stops; do
 	check "$step: the hanging process ends" wait_for has_ended
 done
 
+run 1 ^blocks later
+has out 'unfinished steps: blocks later$' '^blocks  *FAILED'
+
 run 1 leaks
 has out 'limit of 1000 seconds'
 kill "$(<pid)" 2>/dev/null || :

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: .ci/run and script/soak add up their steps, and fail if any step fails, dies or does not
 # run, in whichever row it is and whatever an earlier run has left. The summary names failed tests.
-# --list describes every step in one line.
+# A quick check that fails ends the run. --list describes every step in one line.
 # Tier: plain
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
@@ -14,6 +14,7 @@ cat >run <<'END'
 . script/lib/steps.sh
 set -uo pipefail
 step_good() { echo '2 passed, 0 failed'; }
+step_later() { touch later; }
 step_bad() {
 	case $HOW in
 	counts) say 'FAILED: a_test; its log is a.log' && echo '0 passed, 1 failed' ;;
@@ -46,6 +47,16 @@ check "the summary names another suite's failed test" \
 HOW=judges PYTHONPATH=$top/tests/lib ends 1 '0 passed, 1 failed' bad
 check "the summary has a Python test's finding" \
 	[ "$(tail -n 2 out | head -n 1)" = '    FAILED: a: why' ]
+
+for row in '' + -; do
+	HOW=fails ends 1 '2 passed, 1 failed' "${row}later" ^good ^bad ^later
+	check "no step starts after a failed quick check" [ ! -e later ]
+	has out '^A quick check has failed'
+done
+HOW=passes ends 0 '2 passed, 0 failed' ^good ^bad later
+check "the steps follow quick checks that pass" [ -e later ]
+equals "the quick checks of .ci/run" "$(grep -o '\^[a-z]\+' "$top/.ci/run" | sort | xargs)" \
+	'^analyze ^description ^format ^scripts ^tidy'
 
 cat >list <<'END'
 . script/lib/steps.sh
