@@ -16,6 +16,8 @@ configure_lock=$root/script/lib/common.sh
 . "$root/script/lib/packages.sh"
 # shellcheck source=script/lib/suite.sh
 . "$root/script/lib/suite.sh"
+# shellcheck source=script/lib/failures.sh
+. "$root/script/lib/failures.sh"
 
 # Prints how many processors there are for us. A container may see all those of its host, and have
 # the time of only a few (docker run --cpus).

@@ -14,15 +14,16 @@
 passed=0
 failed=0
 verdicts=()
+failed_steps=()
 
-# Runs step $1, and notes its status, its seconds and its processor's seconds for count_step. It is
-# a subshell, so that a step that calls `die` does not end the others.
+# time_step STEP [NAME]: runs it, and notes its status, its seconds and its processor's seconds in
+# NAME.result. It is a subshell, so that a step that calls `die` does not end the others.
 time_step() (
 	! is_overdue || { say "not run, because the time is up"; exit; }
 	status=0
 	TIMEFORMAT='%0R %0U %0S'
 	{ took=$({ time ("step_$1" >&3 2>&1 3>&- </dev/null); } 2>&1) || status=$?; } 3>&1
-	echo "$status ${took##*$'\n'}" >"$logs/$1.result"
+	echo "$status ${took##*$'\n'}" >"$logs/${2:-$1}.result"
 )
 
 as_minutes() {
@@ -33,22 +34,34 @@ as_minutes() {
 name_failures() {
 	sed -nE 's/^(.*==> )?((seed [0-9]+ )?(FAILED|NOT OK): [^;]*).*/    \2/p' "$1" | head -n 5 |
 		cut -c -400
+	sed -nE 's/^.*==> (REPEATED: [^;]*).*/    \1/p' "$1"
 }
 
-# Adds up what step $1 said last in its log. A step that failed without a count counts as one.
-count_step() {
-	local name=$1 status took user system line p=0 f=0
-	read -r status took user system <"$logs/$name.result" || status=1
-	line=$(grep -E '^[0-9]+ passed, [0-9]+ failed$' "$logs/$name.log" | tail -n 1)
+# count_log NAME: prints how many tests passed and failed, by the last count in NAME.log. A step
+# that failed without a count counts as one.
+count_log() {
+	local status line p=0 f=0
+	read -r status _ <"$logs/$1.result" || status=1
+	line=$(grep -E '^[0-9]+ passed, [0-9]+ failed$' "$logs/$1.log" | tail -n 1)
 	[[ $line =~ ^([0-9]+)\ passed,\ ([0-9]+)\ failed$ ]] &&
 		p=${BASH_REMATCH[1]} f=${BASH_REMATCH[2]}
 	((status != 0 && f == 0)) && f=1
+	echo "$p $f"
+}
+
+# Adds step $1 to the sums and to the summary.
+count_step() {
+	local name=$1 took user system p f
+	read -r _ took user system <"$logs/$name.result"
+	read -r p f < <(count_log "$name")
 	passed=$((passed + p))
 	failed=$((failed + f))
 	verdicts+=("$(printf '%-12s %-6s %4d passed, %d failed, %5s, processor %5s' "$name" \
 		"$( ((f == 0)) && echo ok || echo FAILED)" "$p" "$f" \
 		"$(as_minutes $((took)))" "$(as_minutes $((user + system)))")")
-	((f == 0)) || mapfile -t -O ${#verdicts[@]} verdicts < <(name_failures "$logs/$name.log")
+	((f > 0)) || return 0
+	failed_steps+=("$name")
+	mapfile -t -O ${#verdicts[@]} verdicts < <(name_failures "$logs/$name.log")
 }
 
 run_step() {
@@ -133,6 +146,29 @@ run_rows() {
 	show_beside "${beside[@]}" "${idle[@]}"
 }
 
+# Runs each failed step once more, while no other step runs, and notes whether it fails again. A
+# step that has repeated its failed tests by itself is left out. So is one of over ten minutes.
+repeat_steps() {
+	local name took log result failures end=$((SECONDS + repeat_seconds_max))
+	for name in "${failed_steps[@]}"; do
+		! is_overdue || return 0
+		! grep -aq '==> REPEATED: ' "$logs/$name.log" || continue
+		read -r _ took _ <"$logs/$name.result"
+		log=$logs/$name.again.log
+		if ((took > 600 || SECONDS >= end)); then
+			verdicts+=("The step $name was not repeated, as that would take too long.")
+			continue
+		fi
+		say "repeating the step $name alone; that log is $log"
+		result='passed alone, so its failure is rare'
+		time_step "$name" "$name.again" >"$log"
+		! is_overdue || return 0
+		read -r _ failures < <(count_log "$name.again")
+		((failures == 0)) || result='failed again alone'
+		verdicts+=("REPEATED: the step $name $result")
+	done
+}
+
 # run_steps LOG-FOLDER STEP...: the steps with a caret before their names are the quick checks. They
 # run first, and if one fails, the run ends there. The others follow, as in run_rows. The last line
 # is "N passed, N failed". Fails if any step did, or if the run has missed its deadline.
@@ -146,13 +182,15 @@ run_steps() {
 		declare -F "step_$name" >/dev/null || die "no such step: $name"
 		: >"$logs/$name.log"
 		: >"$logs/$name.result"
+		rm -f "$logs/$name".again.*
 	done
 	for name; do
 		if [[ $name = ^* ]]; then quick+=("${name#^}"); else others+=("$name"); fi
 	done
 	start_watchdog "$@"
 	if run_quick "${quick[@]}"; then
-		run_rows "${others[@]}"
+		beside_busy_loops run_rows "${others[@]}"
+		BUSY_LOOPS=0 repeat_steps
 	else
 		verdicts+=("A quick check has failed, so the later steps did not run.")
 	fi

@@ -144,8 +144,9 @@ keep_programs() {
 }
 
 # check_tree DIR MAKE-ARGUMENT...: builds and runs the tests of DIR, or those that an argument
-# TESTS=... names. Shows the logs of those that fail, and ends with the verdict. It runs several
-# for each processor (TESTS_PER_PROCESSOR, 4), because most wait for deadlines, clients or syncs.
+# TESTS=... names. Shows the logs of those that fail, repeats them alone, and ends with the verdict.
+# It runs several for each processor (TESTS_PER_PROCESSOR, 4), because most wait for deadlines,
+# clients or syncs.
 check_tree() {
 	local dir=$1 status=0 chosen programs
 	local at_once=$((${TESTS_PER_PROCESSOR:-4} * (jobs < 8 ? jobs : 8)))
@@ -161,11 +162,13 @@ check_tree() {
 	in_turn "$dir" run_make "$dir" "$@" libtestary.a $programs ||
 		{ print_verdict /dev/null 1; return; }
 	say "running ${#chosen[@]} tests in $dir"
-	(set -o pipefail && in_memory make -s -C "$dir" -j"$at_once" check "$@" 2>&1 |
+	(set -o pipefail &&
+		beside_busy_loops in_memory make -s -C "$dir" -j"$at_once" check "$@" 2>&1 |
 		follow_tests ${#chosen[@]}) || status=$?
 	record_seconds "$dir" "${chosen[@]}"
 	((status != 0)) || rm -rf "$dir/tests/exchanges"
 	grep -s 'held against the description' "$dir/tests/contract/recorded.log" || :
 	tell_results "$dir" "${chosen[@]}"
+	has_result "$dir" 'FAIL|ERROR' "${chosen[@]}" | sort | BUSY_LOOPS=0 repeat_tests "$dir" "$@"
 	print_verdict "$dir/test-suite.log" "$status" "$dir"
 }

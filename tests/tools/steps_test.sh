@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: MIT
 # Promise: .ci/run and script/soak add up their steps, and fail if any step fails, dies or does not
 # run, in whichever row it is and whatever an earlier run has left. The summary names failed tests.
-# A quick check that fails ends the run. --list describes every step in one line.
+# A quick check that fails ends the run. Another step that fails is repeated alone, which changes no
+# verdict. --list describes every step in one line.
 # Tier: plain
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
@@ -21,6 +22,9 @@ step_bad() {
 	prints) echo 'seed 1 FAILED: a_test; its files are in a' && false ;;
 	judges) python3 -Bc 'import failures; failures.print_verdict("a", ["why"]); exit(1)' ;;
 	fails) false ;;
+	once) [[ -e failed ]] || { touch failed && echo 'the first try' && false; } ;;
+	repeats) echo >>tries && say 'REPEATED: a_test failed again; see a.log' && false ;;
+	slowly) echo >>tries && TIMEFORMAT='601 0 0' && false ;;
 	dies) die "no root" ;;
 	esac
 }
@@ -39,14 +43,21 @@ for row in '' + -; do
 		HOW=$how ends 1 '2 passed, 1 failed' "${row}bad" "${row}good"
 	done
 	HOW=counts ends 1 '0 passed, 1 failed' "${row}bad"
-	check "the summary names the test" [ "$(tail -n 2 out | head -n 1)" = '    FAILED: a_test' ]
+	has out '^    FAILED: a_test$' '^REPEATED: the step bad failed again alone$'
+	rm -f failed
+	HOW=once ends 1 '2 passed, 1 failed' "${row}bad" "${row}good"
+	has out '^REPEATED: the step bad passed alone'
+	has build/logs/bad.log 'the first try'
 done
+HOW=repeats ends 1 '0 passed, 1 failed' bad
+has out '^    REPEATED: a_test failed again$'
+HOW=slowly ends 1 '0 passed, 1 failed' bad
+has out 'bad was not repeated'
+equals "the tries of a step that repeats its tests, and of a slow one" "$(wc -l <tries)" 2
 HOW=prints ends 1 '0 passed, 1 failed' bad
-check "the summary names another suite's failed test" \
-	[ "$(tail -n 2 out | head -n 1)" = '    seed 1 FAILED: a_test' ]
+has out '^    seed 1 FAILED: a_test$'
 HOW=judges PYTHONPATH=$top/tests/lib ends 1 '0 passed, 1 failed' bad
-check "the summary has a Python test's finding" \
-	[ "$(tail -n 2 out | head -n 1)" = '    FAILED: a: why' ]
+has out '^    FAILED: a: why$'
 
 for row in '' + -; do
 	HOW=fails ends 1 '2 passed, 1 failed' "${row}later" ^good ^bad ^later

@@ -2,31 +2,16 @@
 # SPDX-License-Identifier: MIT
 # Promise: script/test starts the slowest tests first, records their seconds, and shows progress. It
 # ends with the reasons for skips, the logs of failures, what the build lacks, and the count.
+# A failed test is repeated alone with its seed, which changes neither the verdict nor its log.
 # Tier: plain
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
+# shellcheck source=tests/lib/project.sh
+. "$top/tests/lib/project.sh"
 
-# A project with our scripts, and with tests of every outcome.
+# A project with tests of every outcome.
 cd "$work" || exit 1
-unset MAKEFLAGS MAKELEVEL MFLAGS TESTS BUILD_DIR CFLAGS
-mkdir -p script build-aux m4 src tests
-cp -R "$top/script/lib" "$top/script/test" script
-cp "$top/build-aux/run-test" build-aux
-touch build-aux/dist.mk {src,tests}/{local,sources}.mk
-echo 'exit 0' >script/bootstrap
-chmod -R u+w . && chmod +x script/bootstrap
-cat >configure.ac <<'END'
-AC_INIT([small], [1])
-AC_CONFIG_AUX_DIR([build-aux])
-AM_INIT_AUTOMAKE([foreign])
-AC_CONFIG_FILES([Makefile])
-AC_OUTPUT
-END
-{
-	grep '^TEST_\|LOG_COMPILER' "$top/Makefile.am"
-	echo 'TESTS = tests/quick.sh tests/absent.sh tests/wrong.sh tests/slow.sh'
-	echo 'libtestary.a: ; @echo "  AR       $@"; touch $@'
-} >Makefile.am
+make_project tests/{quick,absent,wrong,slow}.sh
 # shellcheck disable=SC2016 # for that shell
 echo 'echo "one in $ARYAVARTH_ONE_IN"; echo "skipped: no zsh"' >tests/quick.sh
 echo 'echo "skipped: no mounts"; exit 77' >tests/absent.sh
@@ -51,6 +36,7 @@ assert_stderr '^FAILED: the cause$'
 assert_stderr '^1100$'
 check "only the end of a log is shown" [ "$(count '^1001$' err)" -eq 0 ]
 check "make's own summary is hidden" [ "$(count 'make\|TOTAL' err)" -eq 0 ]
+assert_stderr '^==> REPEATED: tests/wrong.sh failed again alone, in try 1 of 3'
 tail -n 4 err >out
 check "what the build lacks comes last" grep -q 'built without clusters' out
 check "the last line has the counts" [ "$(tail -n 1 err)" = '2 passed, 1 failed' ]
@@ -65,4 +51,22 @@ check "the last run counts more than tests/seconds" \
 TESTS=tests/quick.sh bash script/test --all >err 2>&1 || fail "one test fails: $(cat err)"
 check "--all tries every case" grep -qx 'one in 1' build/test/tests/quick.log
 check "tests that did not run keep their seconds" grep -qx '50 tests/absent.sh' build/test/seconds
+
+cat >tests/rare.sh <<END
+echo "ARYAVARTH_SEED=\${ARYAVARTH_SEED:-7}"
+echo "\${ARYAVARTH_SEED-none}" >>"$work/seeds"
+[[ -n \${ARYAVARTH_SEED-} ]] || { echo 'FAILED: by chance'; exit 1; }
+END
+TESTS=tests/rare.sh exits 1 bash script/test >err 2>&1
+assert_stderr '^==> REPEATED: tests/rare.sh passed 3 times alone'
+equals "the count after a rare failure" "$(tail -n 1 err)" '0 passed, 1 failed'
+equals "the seeds of the tries" "$(xargs <seeds)" 'none 7 7 7'
+has build/test/tests/rare.log '^FAILED: by chance$'
+
+for number in 1 2 3 4 5 6 7; do
+	echo 'exit 1' >tests/wrong$number.sh
+done
+TESTS=$(echo tests/wrong?.sh) exits 1 bash script/test >err 2>&1
+equals "the repetitions after many failures" "$(count '^==> REPEATED: ' err)" 5
+assert_stderr '^==> 2 more failed tests were not repeated$'
 finish
