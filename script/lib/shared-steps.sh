@@ -70,6 +70,13 @@ is_record_of() {
 		cmp - "$root/tests/data/api-0.4.0.json"
 }
 
+# Does users' whole jobs with the installed program and the packed clients.
+step_jobs() {
+	# shellcheck disable=SC2016 # a variable of make
+	build_program &&
+		check_tree "$root/build/test" TESTS='$(job_tests) tests/contract/recorded.sh'
+}
+
 # Builds and installs the source archive, with the files that its manual names.
 step_archive() {
 	"$root/script/check-dist"

@@ -112,7 +112,7 @@ all=0
 for file in "$top"/README.md "$top"/docs/{,*/}*.md "$top"/examples/{,*/}README.md; do
 	grep -q '^```sh$' "$file" || continue
 	page=${file#"$top/"}
-	# It starts its own servers, in tutorial.sh.
+	# It starts its own servers, in tests/jobs/tutorial.sh.
 	[ "$page" != docs/TUTORIAL.md ] || continue
 	[ "$page" = "${only_page:-$page}" ] || continue
 	[ "$page" = "${only_page:-README.md}" ] || is_sampled || continue

@@ -5,11 +5,13 @@
 
 # recipe PAGE HEADING LANGUAGE [N]: prints the first or Nth code block in LANGUAGE below HEADING.
 recipe() {
+	local file=$top/docs/$1
+	[[ -z ${installed_manual-} ]] || file=$installed_manual/${1##*/}
 	awk -v heading="## $2" -v fence="\`\`\`$3" -v n="${4:-1}" '
 		$0 == heading { is_below = 1 }
 		is_inside && /^```/ { exit }
 		is_inside && !/^#>/ { print }
-		is_below && $0 == fence && --n == 0 { is_inside = 1 }' "$top/docs/$1"
+		is_below && $0 == fence && --n == 0 { is_inside = 1 }' "$file"
 }
 
 # run_recipe PAGE HEADING LANGUAGE [N]: runs the lines of that block in this shell. Each succeeds.

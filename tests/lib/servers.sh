@@ -11,6 +11,8 @@
 host=$(own_host)
 server_pid=
 server_url=
+# Many tests run at once.
+server_options=(--threads 2)
 
 # The last log messages of the servers often say more than the failed assertion.
 show_logs() {
@@ -32,7 +34,7 @@ spawn() {
 
 # launch LOG ARGUMENT...: spawns a server, and does not wait for it.
 launch() {
-	spawn "$1" "$aryavarth" serve --listen "$host:0" --threads 2 "${@:2}"
+	spawn "$1" "$aryavarth" serve --listen "$host:0" "${server_options[@]}" "${@:2}"
 }
 
 # Polled at each start of a server, so it starts no process.

@@ -8,7 +8,7 @@ set -euo pipefail
 . "$(dirname "$0")/../lib/assert.sh"
 
 cd "$work"
-mkdir -p build-aux docs src/store/core tests/unit/store/core tests/new
+mkdir -p build-aux docs src/store/core tests/unit/store/core tests/new tests/jobs
 cp "$top/build-aux/LAYERS" build-aux
 touch docs/NEW.md 'docs/notes copy.md' docs/notes.md~ src/store/core/new.c \
 	tests/unit/store/core/new_test.c
@@ -16,6 +16,7 @@ echo '/* Tier: asan */' >tests/new/other_test.c
 echo '# Tier: tsan' >tests/new/threads.sh
 echo '# Tier: tsan_soak' >tests/new/slow.sh
 echo '# Tier: plain' >tests/new/text.sh
+echo '# Tier: asan' >tests/jobs/job.sh
 touch tests/new/helper.sh
 
 "$top/build-aux/update-file-lists" .
@@ -27,7 +28,8 @@ has_list() {
 }
 has_list check_PROGRAMS 'unit/store/core/new_test new/other_test'
 has_list shell_tests 'new/slow.sh new/text.sh new/threads.sh'
-has_list asan_tests 'new/other_test new/slow.sh new/threads.sh'
+has_list job_tests jobs/job.sh
+has_list asan_tests 'jobs/job.sh new/other_test new/slow.sh new/threads.sh'
 has_list tsan_soak_tests 'new/slow.sh new/threads.sh'
 has_list tsan_tests new/threads.sh
 grep -F '%D%/store/core/new.c' src/sources.mk

@@ -2,17 +2,14 @@
 # SPDX-License-Identifier: MIT
 # Promise: each client installs outside the checkout, from its package and from a git URL. There
 # the examples of CLIENTS.md print what the page shows, and the types refuse wrong uses.
-#   tests/libraries/install/run PROGRAM
+# Tier: plain
 set -uo pipefail
 
-here=$(cd "$(dirname "$0")" && pwd)
 # shellcheck source=script/lib/common.sh
-. "$here/../../../script/lib/common.sh"
-# shellcheck source=tests/lib/assert.sh
-. "$root/tests/lib/assert.sh"
-# shellcheck source=tests/lib/servers.sh
-. "$root/tests/lib/servers.sh"
-aryavarth=$(realpath "$1")
+. "$(dirname "$0")/../../script/lib/common.sh"
+# shellcheck source=tests/lib/job.sh
+. "$root/tests/lib/job.sh"
+libraries=$root/tests/libraries
 # The packages of the adapters' tests include TypeScript and the types of Node.
 tools=$root/build/adapters
 # Only the installed packages may be found. In a git hook, the variables name the real repository.
@@ -35,7 +32,7 @@ examples() {
 	awk -v fence="\`\`\`$1" '
 		is_inside && /^```/ { is_inside = 0; if (block ~ /(#|\/\/)> /) printf "%s", block }
 		is_inside { block = block $0 "\n" }
-		$0 == fence { is_inside = 1; block = "" }' "$root/docs/use/CLIENTS.md"
+		$0 == fence { is_inside = 1; block = "" }' "$installed_manual/CLIENTS.md"
 }
 
 # runs_examples LANGUAGE INTERPRETER FILE: against a new server.
@@ -81,7 +78,7 @@ loads_in_commonjs() {
 }
 
 need_packages git mypy python3-httpx python3-pip &&
-	need_npm_packages "$here/../adapters" "$tools" &&
+	need_npm_packages "$libraries/adapters" "$tools" &&
 	tarball=$("$root/script/package" npm | tail -n 1) &&
 	wheel=$("$root/script/package" python | tail -n 1) ||
 	die "the packages could not be built"
@@ -95,7 +92,7 @@ check "the tarball and the git URL install the same files" \
 	diff -r {tarball,npm-git}/node_modules/aryavarth
 check "the module is the server's" has_served_module
 check "CommonJS loads the package" loads_in_commonjs
-cp "$here/uses.mts" tarball
+cp "$libraries/javascript_types.mts" tarball/uses.mts
 check "TypeScript knows the types" "$tools/node_modules/.bin/tsc" --strict --noEmit \
 	--module nodenext --lib es2022 --typeRoots "$tools/node_modules/@types" --types node \
 	--skipDefaultLibCheck tarball/uses.mts
@@ -106,9 +103,9 @@ for folder in pip-wheel pip-git; do
 	check "$folder has every file" diff -r -x __pycache__ "$root/clients/python/aryavarth" \
 		"$folder"/lib/*/site-packages/aryavarth
 done
-cp "$here/../python_types.py" .
+cp "$libraries/python_types.py" .
 # The public types name nothing of httpx, whose imports take mypy long to read.
 printf '%s\n' '[mypy]' '[mypy-httpx.*,httpcore.*,anyio.*]' 'follow_imports = skip' >mypy.ini
 check "mypy knows the types" mypy --strict --cache-dir /dev/null \
 	--python-executable pip-wheel/bin/python python_types.py
-finish_with_count
+finish

@@ -5,18 +5,16 @@
 # restore with and without shards. Processes stand in for the pods, with the arguments and variables
 # of the manifests; each has a loopback address in place of its name.
 # Tier: tsan_soak
-# shellcheck source=tests/lib/shell.sh
-. "$(dirname "$0")/../../lib/shell.sh"
+# shellcheck source=tests/lib/job.sh
+. "$(dirname "$0")/../lib/job.sh"
 # shellcheck source=tests/lib/cluster.sh
-. "$(dirname "$0")/../../lib/cluster.sh"
+. "$(dirname "$0")/../lib/cluster.sh"
 # shellcheck source=tests/lib/recipe.sh
-. "$(dirname "$0")/../../lib/recipe.sh"
+. "$(dirname "$0")/../lib/recipe.sh"
 
 cd "$work" || exit 1
-mkdir bin docker backup
-ln -s "$aryavarth" bin/aryavarth
-PATH=$work/bin:$PATH
-cp "$top"/docker/kubernetes*.yaml docker
+mkdir docker backup
+cp "$installed_manual"/docker/kubernetes*.yaml docker
 
 # The last digit of the ports of pod $1. The second shard's begin with 5.
 number_of() {
