@@ -11,6 +11,8 @@
 . "$root/script/lib/shared-steps.sh"
 # shellcheck source=script/lib/deadline.sh
 . "$root/script/lib/deadline.sh"
+# shellcheck source=script/lib/step-times.sh
+. "$root/script/lib/step-times.sh"
 passed=0
 failed=0
 verdicts=()
@@ -25,10 +27,6 @@ time_step() (
 	{ took=$({ time ("step_$1" >&3 2>&1 3>&- </dev/null); } 2>&1) || status=$?; } 3>&1
 	echo "$status ${took##*$'\n'}" >"$logs/${2:-$1}.result"
 )
-
-as_minutes() {
-	printf '%d:%02d' $(($1 / 60)) $(($1 % 60))
-}
 
 # Prints the first failures in log $1 for the summary, as a long log is often read only at its end.
 name_failures() {
@@ -198,6 +196,7 @@ run_steps() {
 	printf '\n######## %s after the start\n' "$(as_minutes $SECONDS)"
 	! is_overdue || { cat "$overdue_report"; failed=$((failed + 1)); }
 	printf '%s\n' "${verdicts[@]}"
+	name_grown_steps "$@"
 	printf '%d passed, %d failed\n' "$passed" "$failed"
 	((failed == 0))
 }
