@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: with --tokens, the record of every kind of write names the writer's token. A name that
 # the client supplies is ignored. Only clients that may write a key see its writer.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: however a server's change feed breaks off, `watch` misses no change, and `export` prints
  * all or nothing. Both report the cause. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdio.h>
 #include <string.h>
 

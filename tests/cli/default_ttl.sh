@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: --default-ttl is the TTL of each PUT and POST /keys that names none, ttl=none overrides
 # it, and locks and /changes never get it. Behind another shard, the owner's default counts.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 # shellcheck source=tests/lib/sharding.sh

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: at each start, a server warns if it is open to other hosts without authentication, or if
 # it listens on loopback inside a container. Otherwise it does not.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 

@@ -2,7 +2,7 @@
 /* Promise: with several addresses in --server, a command goes on to the next one if a node fails.
  * It never repeats a write that may have arrived, input that it has read, or output. A frozen node
  * does not cost the whole timeout, and a slow one gets it. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>

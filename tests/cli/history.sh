@@ -3,7 +3,7 @@
 # Promise: compactions keep earlier values and removals for --history, by default 7 days. The server
 # says how much that is, and removes it in time. After a full compaction no file has a value that
 # was deleted.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: an undo or export leaves a prefix of --history-except alone if its history is gone, and
 # names it to those who may write there. Commands on the directory inherit the option.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 

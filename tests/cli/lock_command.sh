@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: `lock` runs its command as a shell would, and two commands under one lock never overlap:
 # not if the server pauses or loses a response, and not if the holder is stopped or killed.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck disable=SC2016 # the commands expand their own variables
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: a signal reaches the command of `lock` once, whether it is sent to `lock`, to its process
 # group, to every process, or by the terminal. The command keeps the terminal and job control.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/python.sh
 . "$(dirname "$0")/../lib/python.sh"
 need_python unittest

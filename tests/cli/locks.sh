@@ -3,7 +3,7 @@
 # Promise: an undo neither brings back a released lock nor removes a held one, but it does restore
 # a file whose name ends with .lock. A client that has lost its lock cannot write, also through a
 # proxying store and with a token for one prefix.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 # shellcheck source=tests/lib/sharding.sh

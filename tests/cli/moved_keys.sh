@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: the commands for keys reach another shard through a server. A multi-get that spans shards
 # is refused, and so is a moved key in a directory.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 # shellcheck source=tests/lib/sharding.sh

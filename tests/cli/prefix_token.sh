@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: a token for one prefix changes nothing outside it, whatever it sends. A store that an
 # earlier version let such a token damage can be used, backed up and restored again.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 # shellcheck source=tests/lib/sharding.sh

@@ -3,7 +3,7 @@
 # Promise: keys= and value= of the token file hold for every kind of write, and no header lifts
 # them. A refused write leaves nothing behind. Replacing and removing work above the quota too.
 # The commands say why they were refused.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 # shellcheck source=tests/lib/quota.sh

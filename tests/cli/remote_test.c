@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: whatever a server does, the data commands terminate and report the outcome in one line.
  * They never report an uncertain write as done, and never send a write twice. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>

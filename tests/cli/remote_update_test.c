@@ -2,7 +2,7 @@
 /* Promise: a command that an older server lacks says so. `set --ttl none` still works there. A
  * write whose response is lost is not sent again, and another web server's 200 is not a success.
  * Errors give the real reason, and a hint that fits the command. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <string.h>
 
 #include "lib/http/scripted_server.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: remote compactions and imports report their real outcome, whatever the server responds
  * meanwhile. An import of files is retried if the server was overloaded. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

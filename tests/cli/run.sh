@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: `run` and `export --format` give all variables of a prefix, from a directory as from a
 # server, or start and print nothing. The program of `run` gets the caller's process as it was.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck disable=SC2016 # the programs expand these
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"

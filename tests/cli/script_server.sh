@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: script/server builds and serves, also in a folder with a blank in its name and when it is
 # started with sh. It says when a store is new, and what to do if it cannot serve.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: commands on a directory keep what its server would keep, and accept what its server would
 # accept, unless their own options say otherwise.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 

@@ -3,7 +3,7 @@
 # Promise: without libcurl's CA file, commands, the proxy and the fetch of a JWK set trust
 # SSL_CERT_FILE, or else the CA file of another kind of system. --tls-ca and ca= replace those too.
 # The test has an /etc of its own.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/mounts.sh
 . "$(dirname "$0")/../lib/mounts.sh"
 # shellcheck source=tests/lib/shell.sh

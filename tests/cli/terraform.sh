@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: Terraform and OpenTofu can keep their state here and lock it, whether the lock has the
 # address of the state or another one. These are the requests that their backend "http" makes.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 

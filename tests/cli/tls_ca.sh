@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: with --tls-ca, neither a command nor a proxying server trusts the system's authorities.
 # Without it, both do. The test has a directory of system authorities of its own.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/mounts.sh
 . "$(dirname "$0")/../lib/mounts.sh"
 # shellcheck source=tests/lib/shell.sh

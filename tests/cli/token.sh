@@ -3,7 +3,7 @@
 # Promise: `token` prints a line that the server understands, and the token on standard error alone.
 # Beyond loopback, a server needs --tokens or --insecure. It starts only with a file that is right,
 # and takes changes of it however the file is replaced.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: an undo that fails while it writes keeps its whole plan, and `import` finishes it without
 # any history. Other undos leave no file. An empty --prefix gets a warning with the reverting --at.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 # shellcheck source=tests/lib/sharding.sh

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: `verify` reads every record, changes nothing, and reports the damage of each segment. It
 # exits with 3 if the store would not open, and else with 0.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 

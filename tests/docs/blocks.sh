@@ -10,7 +10,7 @@
 # this one, and the page says how to make the certificate.
 #
 # With ARYAVARTH_PAGE=docs/use/NAME.md, only the lines of that page are run.
-# Tier: tsan
+# Tier: tsan_soak
 only_page=${ARYAVARTH_PAGE-}
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"

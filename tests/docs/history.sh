@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: HISTORY.md's recipe that brings back only deleted keys keeps later writes, large values
 # and released locks as they should be. It changes nothing if its plan fails, and can be repeated.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 # shellcheck source=tests/lib/recipe.sh

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: the generated tables of OPTIONS.md and METRICS.md are up to date, and the manual lists
 # exactly the metrics, log events and alerts that exist.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 

@@ -3,7 +3,7 @@
 # Promise: the recipes for a rate limit, sessions, a job on one host and an optimistic transaction
 # do what RECIPES.md and LOCKS.md say, also if the server is killed or loses its disk between their
 # lines. These and the recipe for a lock need no line of another recipe.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 # shellcheck source=tests/lib/recipe.sh

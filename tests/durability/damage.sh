@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: damage inside confirmed data is refused with file, offset and seq, and nothing is
 # changed; a torn tail is cut, and what was confirmed is still there.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 

@@ -4,7 +4,7 @@
 # oldest go first. An upload that cannot fit costs none. The log, /stats and `compact` say what the
 # history has.
 # Skipped (77) where nothing can be mounted.
-# Tier: tsan
+# Tier: tsan_soak
 set -u
 
 # shellcheck source=tests/lib/mounts.sh

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: if a whole record is missing from a segment, the store does not open, and `verify` and
 # `salvage` report it. Revisions that are skipped after a crash do not count as lost.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 

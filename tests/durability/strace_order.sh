@@ -4,7 +4,7 @@
 # durable, with all parts of a large value, in whichever logs they are. After a failed fdatasync
 # the write is never acknowledged.
 # Watched from outside, at the system calls. Skipped (77) where processes cannot be traced.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 

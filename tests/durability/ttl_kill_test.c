@@ -7,7 +7,7 @@
  * response against the announced expiry. They use the times of request and response, so the speed
  * of the host does not matter. A request without an answer may have happened or not.
  * ARYAVARTH_KILLS sets the number of kills (6), and ARYAVARTH_SEED the random choices. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>

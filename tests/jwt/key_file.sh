@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: the server does not start with a wrong JWK set. The timer of JWT.md installs only a
 # whole set, wherever it is interrupted. The page's sign-in without a provider prints what it shows.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 # shellcheck source=tests/lib/recipe.sh

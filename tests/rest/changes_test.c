@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: GET /changes returns each change once and in order, as lines or as events, after the
  * revision that the client names. Every complete response ends with a Mark. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdio.h>
 #include <string.h>
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a page of a configured origin can do all that curl can. Its preflights succeed, and
  * every response has CORS headers, even an early refusal. Other origins get no CORS headers. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdio.h>
 #include <string.h>
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: on a server that does not sync by default, a write that requests more durability is
  * synced before its response. The response reports the durability. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: over HTTP, a HEAD and a 304 state the size that a GET with the same headers has,
  * compressed or not, and a compressed body is freed once it was sent. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

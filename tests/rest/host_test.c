@@ -2,7 +2,7 @@
 /* Promise: DNS rebinding fails: a web page whose name was made to resolve to this host reads and
  * changes nothing. A request that calls the server by a name that is not its own is 421, whatever
  * it asks for. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdio.h>
 #include <string.h>
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: by way of real HTTP, a value of any bytes comes back under a key of any bytes, and each
  * reply has the length that it states. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -2,7 +2,7 @@
 /* Promise: over real HTTP, keys of any bytes are listed unchanged, also after a compaction and a
  * restart. A page that exceeds the budget of bytes in flight is refused. Generated keys are in the
  * order in which their values arrived. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

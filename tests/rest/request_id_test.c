@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a request ID belongs to one request. It leaks neither into the next request of the
  * connection nor into a cached response. A request that is refused early has an ID too. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <string.h>
 
 #include "lib/http/rest.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: on the wire, each range of a value has its own bytes and length, and as much metadata as
  * there can be comes back. tests/unit/api has the rest of what HTTP describes. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdio.h>
 #include <string.h>
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: Server-Timing belongs to the request that asked for it. No cached response has that
  * header. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <string.h>
 
 #include "lib/http/rest.h"

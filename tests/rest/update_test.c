@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: over HTTP, increments and patches change only what they name, say why they are refused,
  * and hold no memory after their response. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

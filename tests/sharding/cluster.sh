@@ -4,7 +4,7 @@
 # cluster stores its first placement only if all nodes support sharding. It takes a prefix from a
 # single server or another cluster, and gives the keys higher revisions. No node archives the values
 # that have moved. A membership change prints how to correct the routes.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 # shellcheck source=tests/lib/cluster.sh

@@ -3,7 +3,7 @@
 # Promise: with default options, a JWT with 200 groups has the keys and the quotas of exactly those
 # groups: directly, and over two hops to an owner that has no tokens. /whoami says why more groups
 # give no prefix.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 # shellcheck source=tests/lib/sharding.sh

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: no client takes a move for a delete. A watch ends and resyncs at the new owner, a long
 # poll is proxied, and an undo leaves moved keys alone.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 # shellcheck source=tests/lib/sharding.sh

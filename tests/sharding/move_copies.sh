@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: no reader sees the copy of a move that is not complete. When the target takes the keys
 # over, each reader of its changes gets all of them, or is told that it cannot go on.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 # shellcheck source=tests/lib/sharding.sh

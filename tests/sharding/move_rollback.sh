@@ -3,7 +3,7 @@
 # Promise: if the source's disk is rolled back during a move, the target ends with the keys that the
 # source has then, although the revision has caught up. A mere restart of the source costs nothing.
 # If the target's disk is rolled back before the takeover, no key is lost.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 # shellcheck source=tests/lib/sharding.sh

@@ -3,7 +3,7 @@
 # Promise: after the lines of `places --plan`, the fullest of three shards has at most 1.2 times the
 # mean, and no key is lost. A shell reads any prefix back. `places` shows each shard's bytes.
 # ARYAVARTH_PLAN_KEYS is the size, and ARYAVARTH_PLAN_CASES has some of: skewed uuids times.
-# Tier: tsan
+# Tier: tsan_soak
 keys=${ARYAVARTH_PLAN_KEYS:-2000}
 cases=${ARYAVARTH_PLAN_CASES:-skewed}
 # shellcheck source=tests/lib/shell.sh

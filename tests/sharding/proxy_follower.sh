@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: a follower that has missed a change of the placement map catches up before it refuses the
 # writes of a move, or sends a proxied request back.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 # shellcheck source=tests/lib/cluster.sh

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: a shard proxies a large value in both directions in the memory of a few chunks, even if
 # the client reads slowly. ARYAVARTH_PASSED_MIB is its size (48).
-# Tier: tsan
+# Tier: tsan_soak
 mib=${ARYAVARTH_PASSED_MIB:-48}
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"

@@ -3,7 +3,7 @@
 # Promise: a list at any shard has the keys of all shards, once and in order, forwards and in
 # reverse. An operation that would have to span shards at once is refused, and names the owners. A
 # token is valid for its prefixes at every shard.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 # shellcheck source=tests/lib/sharding.sh

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: the quotas of a proxying shard hold over two hops, although the other shards have no
 # tokens, or tokens without limits. The owner's quotas hold as well, and no header lifts either.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 # shellcheck source=tests/lib/sharding.sh

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: each user with a JWT has a quota of its own, and may undo but not restore. That holds
 # directly, and through a shard whose owner has no tokens.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 # shellcheck source=tests/lib/sharding.sh

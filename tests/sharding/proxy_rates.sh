@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: rates and the limit on streams hold through a proxying shard as they do directly. What a
 # proxied request holds on both shards comes back when its client leaves. Commands wait for a rate.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 # shellcheck source=tests/lib/sharding.sh

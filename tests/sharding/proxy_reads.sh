@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: a multi-get is proxied if one other shard owns all its keys, and a token gets no more by
 # that. The shard that owns a key decides whether to accept what only a cache accepts.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 # shellcheck source=tests/lib/sharding.sh

@@ -3,7 +3,7 @@
 # Promise: a token gets no more through a proxying store than that store's own tokens allow, if the
 # owner of the keys has no tokens or wider ones, and no more than the owner's allow. That also holds
 # over two hops, and for a token that is withdrawn while its request is under way.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 # shellcheck source=tests/lib/sharding.sh

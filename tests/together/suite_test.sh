@@ -4,7 +4,7 @@
 # and a restored store, also with a token for one prefix or a JWT. case.py has the differences.
 # ARYAVARTH_ONLY=TEXT runs only the tests that have TEXT in their names. With the JWT, one test in
 # ARYAVARTH_ONE_IN runs in each topology.
-# Tier: tsan
+# Tier: tsan_soak
 only=${ARYAVARTH_ONLY-}
 one_in=${ARYAVARTH_ONE_IN:-1}
 # shellcheck source=tests/lib/python.sh

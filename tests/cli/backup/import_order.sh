@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: a restore of several backups is refused if they, or their lines, are in the wrong order.
 # It is taken if they are in the right one, or if some come twice.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 

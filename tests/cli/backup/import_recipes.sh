@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: if the export in a recipe of IMPORT.md fails or is incomplete, the recipe fails and
 # imports nothing.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 # shellcheck source=tests/lib/recipe.sh

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: `restore` and `backup` notice lines that are missing or doubled before a Mark that this
 # version has saved. A file without such Marks restores, and takes increments.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 # shellcheck source=tests/lib/backup_folder.sh

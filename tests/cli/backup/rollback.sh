@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: after a disk is rolled back, no backup gets an increment, although the revision has
 # caught up. Nor does one after a salvage. A restart and a compaction cost no full backup.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 # shellcheck disable=SC2154 # set by shell.sh

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: `restore` sends a shard again after a write with an unknown outcome. It pauses between
 # the attempts, so that a cluster can elect a leader, and gives up after the fifth.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 # shellcheck source=tests/lib/sharding.sh

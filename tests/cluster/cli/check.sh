@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: `cluster --check` exits with 0 only if there is a leader and every node is healthy.
 # Whichever node is asked, it names one that is paused, is down, or has lost its data.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 # shellcheck source=tests/lib/cluster.sh

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: every node reports a node with clock skew, which does not stay the leader. So values keep
 # their TTLs. If no two clocks agree, the cluster still elects a leader.
-# Tier: tsan
+# Tier: tsan_soak
 
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"

@@ -4,7 +4,7 @@
 # inside a file after a kill, and outlasts a compaction. `cluster` shows its progress, and does not
 # yet call the node a follower. If a purge outdates the snapshot, the node votes only after the next
 # install. A slow write does not make `cluster add` fail.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck disable=SC2154 # set by shell.sh and cluster.sh
 
 # shellcheck source=tests/lib/shell.sh

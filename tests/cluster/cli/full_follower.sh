@@ -4,7 +4,7 @@
 # It answers 503, and never repeats the write. Such a write does not keep the node from reopening
 # or stopping.
 # Skipped (77) where nothing can be mounted.
-# Tier: tsan
+# Tier: tsan_soak
 
 # shellcheck source=tests/lib/mounts.sh
 . "$(dirname "$0")/../../lib/mounts.sh"

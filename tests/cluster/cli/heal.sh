@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: a node repairs a damaged log from its peers, even if a majority is damaged. If it may
 # have lost entries that it has acknowledged, it rejoins as a new member.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 # shellcheck source=tests/lib/cluster.sh

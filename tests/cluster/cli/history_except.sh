@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: no node archives an excepted value or an abandoned upload. A node that copies the store
 # learns which history is missing, also without --history-except.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 # shellcheck source=tests/lib/cluster.sh

@@ -3,7 +3,7 @@
 # Promise: a node that waits for its cluster loses nothing that was written to its directory
 # meanwhile, and the cluster continues its backups. A node that was down follows a leader that has
 # joined since.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 # shellcheck source=tests/lib/cluster.sh

@@ -4,7 +4,7 @@
 # every node, an ETag of that store then gets 412, and a position in its change feed gets a Reset.
 # That holds for a read replica, a node that was down, and after a restart or a compaction. `lag`
 # counts records, not revisions. A token for one prefix causes no jump.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 # shellcheck source=tests/lib/cluster.sh

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: twenty hosts run `lock` with jobs that ignore SIGTERM, while nodes freeze and die. No job
 # makes a step after the next one has begun. ARYAVARTH_TAKEOVERS (2) is the number of faults.
-# Tier: tsan
+# Tier: tsan_soak
 takeovers=${ARYAVARTH_TAKEOVERS:-2}
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: a follower judges a lock by the latest write, whichever node took that write. It refuses
 # the state of a client that has lost its lock, also if the lock is lost while the state arrives.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 # shellcheck source=tests/lib/cluster.sh

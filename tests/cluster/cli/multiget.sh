@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: a multi-get on a follower is linearizable. Without a quorum it is refused, unless it asks
 # for consistency=stale. `run` is linearizable there too.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 # shellcheck source=tests/lib/cluster.sh

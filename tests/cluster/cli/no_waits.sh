@@ -3,7 +3,7 @@
 # Promise: followers get entries and the commit index without waiting for a heartbeat, also after a
 # late answer. A restarted follower does not wait for an election timeout. A membership change does
 # not break off an upload.
-# Tier: tsan
+# Tier: tsan_soak
 
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"

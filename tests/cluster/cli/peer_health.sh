@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: a node logs once that a peer is lost or back, and which peers it needs for a quorum. A
 # removed node reports its removal in its log, in `cluster`, to probes and at its shutdown.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 # shellcheck source=tests/lib/cluster.sh

@@ -3,7 +3,7 @@
 # Promise: after a DELETE and a successful full compaction on a node, the value is in none of its
 # files. A node that cannot learn of the latest deletes refuses a full compaction. A follower that
 # lacks a purged delete copies the store.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 # shellcheck source=tests/lib/cluster.sh

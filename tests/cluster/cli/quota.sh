@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: the leader decides quotas, so they are exact for the writes that a read replica forwards.
 # A follower forwards in the same way.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 # shellcheck source=tests/lib/cluster.sh

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: a write that changes nothing is a linearizable read. A leader that cannot reach a quorum
 # may be deposed, so it does not refuse a write by the values that it has.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 # shellcheck source=tests/lib/cluster.sh

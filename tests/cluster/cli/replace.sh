@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: nodes join a running cluster, leave it, and replace others, also one that has lost its
 # disk. If the quorum is lost for good, a survivor starts a new cluster.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 # shellcheck source=tests/lib/cluster.sh

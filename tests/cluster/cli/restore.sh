@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: any node continues the backup of its cluster, and the cluster takes that backup. It also
 # takes the backup of another store, which ends --await-data at all nodes.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 # shellcheck source=tests/lib/cluster.sh

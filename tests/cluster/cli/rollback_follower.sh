@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: a follower whose disk was rolled back catches up without an election, and counts for the
 # quorum again.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 # shellcheck source=tests/lib/cluster.sh

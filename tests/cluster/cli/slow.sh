@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: a follower with a slow disk keeps up with the leader. So it completes the quorum at once
 # if the other follower is lost.
-# Tier: tsan
+# Tier: tsan_soak
 
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: the response timeout applies to each part of a large value. A slow but steady client
  * gets the whole value. A stalled client is disconnected, and its memory is freed. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

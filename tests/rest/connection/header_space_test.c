@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: an applied write always gets its response, however much of the connection's memory its
  * headers take. Otherwise the write is refused, and changes nothing. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a connection serves one request after another, also after answers that are errors, and
  * behind bodies that are empty or not wanted. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <string.h>
 
 #include "lib/http/rest.h"

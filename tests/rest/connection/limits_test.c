@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: each limit holds exactly at its edge, with the status that names it, and a body that is
  * too large is refused before the client was asked to send it. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

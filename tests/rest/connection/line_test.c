@@ -23,7 +23,7 @@
  * only, and a second empty line before the request line. If a chunk extension has an open quote,
  * it waits until the body's deadline. If the target of an OPTIONS request has a blank, it closes
  * the connection without a reply. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -2,7 +2,7 @@
 /* Promise: a small memory limit lowers the limits of connections and watchers to what the log and
  * the metrics say, unless options set them. Clients then take turns, probes are answered, and
  * watchers do not lock out a backup. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>

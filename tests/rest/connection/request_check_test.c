@@ -2,7 +2,7 @@
 /* Promise: no request smuggling. A request whose end two programs on the way could see at different
  * positions is refused, or its connection is closed; nothing of it is carried out, and the server
  * serves on. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdio.h>
 #include <string.h>
 

@@ -4,7 +4,7 @@
 # history stays linearizable. No list or watch has a key twice or lacks one, no old ETag matches,
 # and the routes heal. ARYAVARTH_SHARD_MOVES is the least number of moves. ARYAVARTH_ROUTES has
 # `balancer`, `relays` or both (moves.py). On a slow host, set TEST_ELECTION_MS_MIN.
-# Tier: tsan
+# Tier: tsan_soak
 moves=${ARYAVARTH_SHARD_MOVES-}
 routes=${ARYAVARTH_ROUTES:-balancer}
 seed=${ARYAVARTH_SEED:-$$}

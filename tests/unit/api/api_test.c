@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: every limit is exact, and is checked from the headers where possible. A draining server
  * still responds, and closes the connection. Out of memory gives 503, never a wrong response. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

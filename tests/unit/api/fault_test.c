@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: disk faults are reported accurately. No uncertain write is acknowledged, reads continue,
  * and /readyz and /stats give the cause. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: the reply with a value in parts is made for each client, however small the parts are. It
  * refers to its connection, so the reply cache must not take it. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <string.h>
 #include <sys/socket.h>
 #include <time.h>

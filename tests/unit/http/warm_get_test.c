@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a warm GET of a small value makes no allocation of ours, whether the reply cache has it
  * or not. The reused buffers show nothing of an earlier request, and stay small. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>

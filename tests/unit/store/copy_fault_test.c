@@ -2,7 +2,7 @@
 /* Promise: a salvage or an import reports a failed allocation or I/O call, and can be retried. The
  * damaged store stays unchanged. If such a failure prevents writing or loading SNAPSHOT, no data is
  * lost. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <unistd.h>
 
 #include "base/alloc.h"

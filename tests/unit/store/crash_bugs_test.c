@@ -5,7 +5,7 @@
  * ARYAVARTH_SEED repeats a run.
  *
  * Under a sanitizer or valgrind, the bugs that take longest to find are skipped. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdlib.h>
 #include <time.h>
 

@@ -2,7 +2,7 @@
 /* Promise: none of the bugs of the article that this project began with is here. There is one test
  * for each bug that lost or corrupted data (a01 to a18) or counted stale bytes wrongly (b07 to
  * b10). */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>

@@ -2,7 +2,7 @@
 /* Promise: with a file of tokens, a caller may do exactly what the lines of its token and those for
  * anyone say. Lists, counts and removals are those of a store that has only the keys that the
  * caller may read or write. A change of the file counts for what is in progress, too. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

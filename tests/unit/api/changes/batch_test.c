@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: POST /changes with an array is a transaction. It applies all of its changes, or applies
  * none and names the change that failed. A mistyped field is refused by name. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <inttypes.h>
 #include <string.h>
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: GET /changes is understood as documented, also as a browser asks; and a browser never
  * gets a status that would make it give up, however busy the server is. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <string.h>
 
 #include "lib/http/api_fixture.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: browsers may play stored video and audio, also a range of it. No value that they could
  * render as a page may act on this origin. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include "lib/http/api_fixture.h"
 #include "lib/test.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: POST /keys stores a value under a new, unused key, and returns that key. Generated keys
  * ascend, whatever the clock does. Everything else works as for a PUT. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>

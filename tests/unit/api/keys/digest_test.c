@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a value that does not match the client's digest is not stored. A read that requests a
  * digest gets the right one (RFC 9530). */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a write is as durable as its parameter or header requests, and the response reports the
  * effective durability. An invalid durability stores nothing. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <string.h>
 
 #include "lib/http/api_fixture.h"

@@ -2,7 +2,7 @@
 /* Promise: of a form with one file the server stores the file, with its type and its digest,
  * whether it comes at once or in chunks; any other form stores nothing, and the reply has the
  * command that does what was meant. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdio.h>
 #include <string.h>
 

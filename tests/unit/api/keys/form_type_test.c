@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a value that is put with curl's default form Content-Type is stored as text if all its
  * bytes are text, and as binary otherwise. Every response reports the same type. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <string.h>
 
 #include "base/alloc.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: /keys-b64/ addresses the same keys as /keys/, with every method. A response for a
  * non-canonical path names the canonical one. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: date preconditions of reads and writes have the precedence of RFC 9110 section 13.2.2. A
  * write checks its date against the value that it replaces, even in a race. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

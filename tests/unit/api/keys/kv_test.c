@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a key is an HTTP resource. A value round-trips byte for byte with its type, ETags
  * distinguish versions, preconditions are honoured, and a missing key gets 404. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a PUT can set a TTL. Responses report the expiry time, and the value is gone at that
  * time. A PUT returns a representation if the client prefers one. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>

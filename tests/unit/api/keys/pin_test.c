@@ -2,7 +2,7 @@
 /* Promise: a write with the ID of a lock is stored only if no other client holds that lock at the
  * commit, and with `fence` only if its own client does. That holds for a value of any size, and
  * for increments and patches. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include "base/alloc.h"
 #include "lib/http/api_fixture.h"
 #include "lib/test.h"

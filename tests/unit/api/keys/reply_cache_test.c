@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a value whose response is cached is not read again. Only a plain GET, with nothing
  * specific to its client, uses the cache. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdlib.h>
 
 #include "base/alloc.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a body that arrives in chunks gives the same value and attributes as one that arrives at
  * once. An unfinished or failed upload is never visible, and a failure reports its cause. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a list with `include=by` names the writer of each key that the caller may write, and of
  * no other. A count and a multi-get refuse `by`. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include "lib/http/api_rows.h"
 #include "lib/test.h"
 

@@ -2,7 +2,7 @@
 /* Promise: a listing that is followed page by page is the whole listing, each key once, whatever
  * its parameters and its pages' lengths are; the token of a page is for that listing only; a page
  * that would become too long ends before. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -2,7 +2,7 @@
 /* Promise: links have the path prefix that a reverse proxy announces. A prefix that is not a plain
  * path is ignored. Pages show the requested URL if it is safe to paste, and never another client's
  * URL. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdio.h>
 #include <string.h>
 

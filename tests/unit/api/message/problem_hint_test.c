@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: the response to a probably mistaken request suggests the right command, with a URL that
  * can be pasted. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <string.h>
 
 #include "lib/http/api_fixture.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: every error has a name, a cause and a remedy that the server itself explains, and every
  * failure of the store has its error. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <ctype.h>
 #include <jansson.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: byte ranges follow RFC 9110 section 14. A Range header that is not a single byte range
  * is ignored. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

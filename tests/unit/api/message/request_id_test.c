@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a request's ID is echoed in its response and in its problem. An unsafe ID is replaced.
  * Every error has a unique ID, and a server failure is logged with it. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: every method of every target responds as the API description says: with its own status,
  * 405 with the right Allow, 501 for an unknown method, or 404 for an unknown target. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdio.h>
 #include <string.h>
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a request that prefers server-timing gets the duration of each phase that it reached.
  * Other requests do not read the clock for this. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <regex.h>
 #include <stdio.h>
 #include <string.h>

@@ -2,7 +2,7 @@
 /* Promise: GET /keys?key= answers as a list does, with the named keys in their order. It needs the
  * permission `get` for each key, also if that changes during a cold read, and does not answer for
  * keys that have moved away meanwhile. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

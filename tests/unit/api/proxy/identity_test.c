@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a request that names another store is refused before its body is read, and only a caller
  * with permission learns which store this is. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include "api/proxy/identity.h"
 
 #include <stdio.h>

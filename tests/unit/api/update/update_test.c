@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: the result of a merge patch is in the memory budget before the patch is stored. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdio.h>
 
 #include "lib/http/api_fixture.h"

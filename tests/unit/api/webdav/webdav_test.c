@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a cache answers PROPFIND and MKCOL as sccache needs, and stores nothing for them. Other
  * stores refuse both, and name --cache-bytes. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include "api/message/context.h"
 #include "lib/http/api_rows.h"
 #include "lib/test.h"

@@ -2,7 +2,7 @@
 /* Promise: the records that a compaction drops stay in the archive (the folder `history`), up to
  * its age and size limits. The store's history horizon is always correct, whatever happens to that
  * folder. A full compaction leaves no trace of deleted values. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>

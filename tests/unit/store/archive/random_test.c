@@ -4,7 +4,7 @@
  * files somebody has removed from that folder.
  *
  * The test prints its seed; ARYAVARTH_SEED repeats it. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: the buffer of a group commit lasts through a burst of long groups, and then shrinks. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <string.h>
 
 #include "base/memory/memory.h"

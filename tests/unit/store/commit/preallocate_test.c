@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: the active segment of a running store is preallocated beyond its lines, so that a sync
  * has no size to store. Neither an open after a kill nor a reader of a sealed segment sees that. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdio.h>
 #include <string.h>
 

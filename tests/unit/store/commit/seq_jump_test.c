@@ -2,7 +2,7 @@
 /* Promise: in a cluster, a migration step is the first change after its Jump, as on a single node.
  * Otherwise history queries would take the migration for a restore. A step may use the disk
  * reserve, and the values of a migration may not. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include "env/thread.h"
 #include "lib/cluster/node.h"
 #include "lib/test.h"

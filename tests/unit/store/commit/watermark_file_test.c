@@ -2,7 +2,7 @@
 /* Promise: with a current WATERMARK, damage at the end of confirmed data is not taken for a torn
  * tail. The file never overrules intact segments. Without it the store is the same, and no
  * operation fails because of it. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a compaction keeps long lines, which bypass its buffers, whole and in order with the
  * short ones, in the merged segment and in the archive. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <string.h>
 
 #include "lib/store/fixture.h"

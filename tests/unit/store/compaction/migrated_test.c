@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a compaction archives no value that a move has deleted. The history of other keys stays
  * as it was, and so does that of a prefix whose move was aborted. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include "lib/store/fixture.h"
 #include "lib/store/history.h"
 #include "lib/store/large.h"

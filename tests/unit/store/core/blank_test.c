@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a store is blank until its first write, and never again, whatever crashes and
  * compactions do. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include "store/core/blank.h"
 
 #include "lib/store/fixture.h"

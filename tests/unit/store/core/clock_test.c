@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: when the clock is set back, expired values stay expired, even if records are lost or
  * cannot be written. Afterwards the store follows the corrected clock. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdio.h>
 
 #include "env/thread.h"

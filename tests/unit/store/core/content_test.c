@@ -2,7 +2,7 @@
 /* Promise: a value's attributes (type, encoding, metadata, digest, expiry) are returned byte for
  * byte, also after a restart and a compaction. Invalid attributes are refused. A value is gone from
  * the millisecond of its expiry, even if the clock is then set back. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <string.h>
 
 #include "lib/store/fixture.h"

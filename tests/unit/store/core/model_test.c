@@ -3,7 +3,7 @@
  * that expire are there until their last millisecond, and never after it, however the clock is set.
  *
  * The commands are drawn at random; a failure prints the seed, and ARYAVARTH_SEED repeats it. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -2,7 +2,7 @@
 /* Promise: a large value is read back byte for byte, whole and in ranges, after a close or a kill.
  * It is invisible before its Set. Parts without a live Set are stale, and compaction drops them. An
  * open reader keeps its value, even if the key is overwritten or deleted. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a scan examines a bounded number of keys, including keys hidden from the caller. It
  * reports where it stopped, and can resume there, in either direction. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdio.h>
 #include <string.h>
 

@@ -2,7 +2,7 @@
 /* Promise: a record with a valid checksum is still refused where the format does not allow it, and
  * the error names the defect. A write that no record could hold is refused before it reaches the
  * log. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <string.h>
 
 #include "index/index.h"

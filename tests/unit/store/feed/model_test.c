@@ -6,7 +6,7 @@
  * The store runs on a simulated env. Its calls are where the readers read on, and where writes come
  * beside a compaction. A failure prints the seed, and ARYAVARTH_SEED repeats it. Under a sanitizer
  * the store has real threads, and the readers read between the writes. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdio.h>
 #include <string.h>
 #include <time.h>

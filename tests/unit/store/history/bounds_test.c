@@ -2,7 +2,7 @@
 /* Promise: a history query needs few descriptors, however many archive files there are. If a file
  * is removed while it reads, its answer is right or FORGOTTEN. Its keys count in a budget, and it
  * ends when its answer is no longer wanted. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <dirent.h>
 #include <stdio.h>
 #include <string.h>

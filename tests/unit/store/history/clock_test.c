@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a wrong clock never makes a point-in-time read wrong. A read is refused if its answer
  * depends on which clock was right, and other reads are answered. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <string.h>
 
 #include "lib/store/fixture.h"

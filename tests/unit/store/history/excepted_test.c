@@ -2,7 +2,7 @@
 /* Promise: the archive gets no line of an excepted prefix, and no Part of an abandoned upload. That
  * costs other keys no history. Each answer is right or FORGOTTEN, also after the option has
  * changed. ARYAVARTH_SEED repeats a run. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

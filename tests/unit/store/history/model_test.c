@@ -3,7 +3,7 @@
  * time. This holds for random points and prefixes, with compactions between any two steps of the
  * reader. Concurrent writes are kept. An export of a whole state reproduces it. Lost history is
  * never mistaken for a missing key. ARYAVARTH_SEED repeats a run. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -2,7 +2,7 @@
 /* Promise: whatever lines come, valid, wrong, incomplete, repeated or in the wrong order, the store
  * has afterwards what the accepted ones say, and nothing else has changed. ARYAVARTH_SEED repeats a
  * run. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: an input that begins with a Reset replaces the keys of that prefix. In any other input,
  * a Reset deletes only keys that earlier lines of the input wrote. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdio.h>
 
 #include "lib/store/import.h"

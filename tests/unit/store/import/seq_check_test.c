@@ -2,7 +2,7 @@
 /* Promise: a change that comes after a newer one of the same store is refused. Inputs that follow
  * one another, come twice or are of different stores are taken. If a change fails, all before it
  * happen, and none after it. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <errno.h>
 #include <inttypes.h>
 

@@ -2,7 +2,7 @@
 /* Promise: the same changes are made whether a text is plain, compressed, or UTF-16, with an object
  * in each line, in several lines, or without newlines, and however it is cut. What is wrong in it
  * is reported with its line. Texts that unpack to very much take no memory. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>

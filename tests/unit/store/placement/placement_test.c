@@ -2,7 +2,7 @@
 /* Promise: a prefix has one owner at most, which has the last acknowledged value of each key. Only
  * the steps of a move change the owner, and each only when it is its turn. A store that had
  * placements and has lost the value with its placement map owns nothing. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <string.h>
 
 #include "lib/store/files.h"

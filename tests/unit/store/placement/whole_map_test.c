@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a repair changes only routes, and forgets no migration. A restored shard owns nothing
  * until it gets a whole map, and keeps its shard ID. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>

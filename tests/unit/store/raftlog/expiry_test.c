@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: on a node that hears no leader, values expire on time and stay expired: for reads,
  * lists, counts and backups, also after a restart. Its own wall clock expires nothing for good. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include "lib/cluster/node.h"
 #include "lib/test.h"
 #include "store/feed/feed.h"

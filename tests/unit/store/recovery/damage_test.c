@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: damage to confirmed data is refused. The store does not open, the message names file,
  * offset and sequence numbers, and no byte is changed. So is data of a later version. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>

@@ -2,7 +2,7 @@
 /* Promise: a replay fits into the memory in which the store ran, even if merges have dropped the
  * records that freed memory. The look-ahead that ensures this changes no result: it trusts no torn
  * or uncommitted record, and the start fails if a record that it has trusted vanishes. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>

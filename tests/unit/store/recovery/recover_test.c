@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a store opens with every confirmed write. An unfinished end of the log is cut off whole,
  * and files left by a crash are removed. Files of others are left alone. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <jansson.h>
 #include <stdio.h>
 #include <string.h>

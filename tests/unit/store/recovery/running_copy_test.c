@@ -6,7 +6,7 @@
  * A copier reads a chunk of a file now and then, also in the middle of compactions, while keys are
  * written and removed and the store is closed and opened. What happens is drawn at random. The test
  * prints the seed, and ARYAVARTH_SEED repeats the choices. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>

@@ -2,7 +2,7 @@
 /* Promise: a start does not use the SNAPSHOT of other segments, however much these look like the
  * present ones. A restore or a copy of a running store may put segments of another time beside
  * it. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include "lib/store/files.h"
 #include "lib/store/log_keys.h"
 #include "lib/test.h"

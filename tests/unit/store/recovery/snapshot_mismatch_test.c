@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: if SNAPSHOT and a segment disagree although all checksums are right, as after an edit by
  * hand, the store reports damage. It does not abort, and the next start goes by the segments. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <string.h>
 
 #include "base/hash.h"

@@ -2,7 +2,7 @@
 /* Promise: the gap before a Jump hides no loss. If the line before a Jump, the Jump itself or the
  * line after it is missing, the store does not open, and a salvage lists that loss. An intact gap
  * is not a loss. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <string.h>
 
 #include "base/diag.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: the loss report of a salvage names incomplete batches and missing segments. It omits
  * damage at locations that cannot have held data. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <string.h>
 
 #include "base/diag.h"

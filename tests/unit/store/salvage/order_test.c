@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: if intact lines are out of order, a salvage drops only the misplaced ones, in merges as
  * in other segments. Its report has the records that they replaced, and no others. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdio.h>
 #include <string.h>
 

@@ -5,7 +5,7 @@
  *
  * ARYAVARTH_SALVAGES sets how many stores are damaged. A failure prints its seed, and
  * ARYAVARTH_SEED repeats it. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>

@@ -2,7 +2,7 @@
 /* Promise: verifying reads all segments, also those that a start skips, and goes on after damage.
  * It changes nothing, and never calls a store intact that a process changed in the meantime.
  * unit/store/recovery/damage_test.c checks that it agrees with a start on what is damaged. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdio.h>
 #include <string.h>
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a revision keeps its timeline over restarts. A new revision never gets an earlier
  * timeline, also if the disk is full at the start. The list of timelines is bounded. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include "store/timeline/timeline.h"
 
 #include <errno.h>
