@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: MIT
 # shellcheck shell=bash
 # The steps, and parts of steps, that both .ci/run and script/soak know. steps.sh sources this.
-# shellcheck disable=SC2154 # common.sh sets root and jobs
+# shellcheck disable=SC2154 # common.sh sets root and jobs, and run_steps sets logs
 
-# Builds build/test/aryavarth, as script/test does.
+# Builds build/test/aryavarth, as script/test does, once in a run. Even if there is nothing to do,
+# make needs seconds to find that out.
 build_program() {
-	"$root/script/bootstrap" && build_tests "$root/build/test"
+	[[ ! -e $logs/program-is-built ]] || return 0
+	"$root/script/bootstrap" && build_tests "$root/build/test" && touch "$logs/program-is-built"
 }
 
 # build_in NAME TIER: builds the program and the tests of a tier in build/NAME, with its sanitizers.

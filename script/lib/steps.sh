@@ -175,6 +175,7 @@ run_steps() {
 	logs=$root/build/$1
 	shift
 	mkdir -p "$logs"
+	rm -f "$logs/program-is-built"
 	prefer_system_python "$logs/bin"
 	for name in "${@#[-+^]}"; do
 		declare -F "step_$name" >/dev/null || die "no such step: $name"
