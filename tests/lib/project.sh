@@ -8,7 +8,7 @@ make_project() {
 	unset MAKEFLAGS MAKELEVEL MFLAGS TESTS BUILD_DIR CFLAGS BUSY_LOOPS
 	mkdir -p script build-aux m4 src tests
 	cp -R "$top"/script/{lib,test,repeat} script
-	cp "$top"/build-aux/{run-test,test-*.awk} build-aux
+	cp "$top"/build-aux/{run-test,test-*} build-aux
 	touch build-aux/dist.mk {src,tests}/{local,sources}.mk tests/seconds
 	echo 'exit 0' >script/bootstrap
 	chmod -R u+w . && chmod +x script/bootstrap
