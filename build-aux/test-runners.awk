@@ -2,8 +2,8 @@
 # For script/repeat: prints what runs each of the files that the variable CHANGED lists.
 # test-graph.awk follows this program. Each line is one of these:
 #   test TEST       a test with a tier
-#   ci STEP         a step of .ci/run, if no such test runs the file
-#   soak STEP       a step of script/soak, if neither does
+#   ci STEP         a step of .ci/run
+#   soak STEP       a step of script/soak, if neither runs the file
 #   none FILE
 
 # Notes in RUNNERS the nearest tests and steps that run FROM.
@@ -31,10 +31,8 @@ function print_runners(file,   runners, seen, other) {
 		for (other in line_count)
 			if (folder_of(other) == folder_of(file) && !(other in tier))
 				climb(other, runners, seen)
-	if ("test" in runners)
-		printf "%s", runners["test"]
-	else if ("ci" in runners)
-		printf "%s", runners["ci"]
+	if ("test" in runners || "ci" in runners)
+		printf "%s%s", runners["test"], runners["ci"]
 	else if ("soak" in runners)
 		printf "%s", runners["soak"]
 	else

@@ -22,13 +22,15 @@ beside_busy_loops() {
 }
 
 # run_alone DIR TEST MAKE-ARGUMENT...: runs a test as `make check` does, but writes no log.
+# Succeeds if the test passes or is skipped.
 # shellcheck disable=SC2016 # variables of make
 run_alone() {
 	local runner='$(LOG_COMPILER)' path=./$2
 	[[ $2 != *.sh ]] || runner='$(SH_LOG_COMPILER)'
 	[[ -e $1/$2 ]] || path='$(srcdir)'/$2
-	in_memory make -rs -C "$1" "${@:3}" alone </dev/null \
-		--eval='alone: ; @$(AM_TESTS_ENVIRONMENT) $(TESTS_ENVIRONMENT) '"$runner $path"
+	local command='$(AM_TESTS_ENVIRONMENT) $(TESTS_ENVIRONMENT) '"$runner $path"
+	in_memory make -rs -C "$1" "${@:3}" --eval="alone: ; @$command"' || test $$? = 77' alone \
+		</dev/null
 }
 
 # repeat_test DIR TEST MAKE-ARGUMENT...: runs a failed test up to three times, with the seed that it
@@ -42,7 +44,7 @@ repeat_test() (
 		say "REPEATED: $2 failed again alone, in try $try of 3; that log is $log.again.log"
 		exit 0
 	done
-	say "REPEATED: $2 passed 3 times alone, so its failure is rare; read the first log"
+	say "REPEATED: $2 did not fail in 3 tries alone, so its failure is rare; read its log"
 )
 
 # repeat_tests DIR MAKE-ARGUMENT...: repeats the failed tests on standard input, one at a time.

@@ -73,10 +73,11 @@ is_record_of() {
 }
 
 # Does users' whole jobs with the installed program and the packed clients.
+# It has its own build folder, so that the logs of the step `test` stay. Only .ci/run sets one_in.
 step_jobs() {
 	# shellcheck disable=SC2016 # a variable of make
-	build_program &&
-		check_tree "$root/build/test" TESTS='$(job_tests) tests/contract/recorded.sh'
+	TESTS='$(job_tests) tests/contract/recorded.sh' ARYAVARTH_ONE_IN=${one_in:-1} \
+		BUILD_DIR=build/jobs "$root/script/test"
 }
 
 # Builds and installs the source archive, with the files that its manual names.

@@ -156,7 +156,8 @@ check_tree() {
 	programs=$(printf '%s\n' "${chosen[@]}" | keep_programs | xargs)
 	set -- CONTRACT=required AM_COLOR_TESTS=no VERBOSE= "$@" check_PROGRAMS="$programs" \
 		TESTS="${chosen[*]}"
-	rm -f "$dir/test-suite.log" "$dir/tests/contract/recorded.log"
+	(cd "$dir" && stems=("${chosen[@]%.sh}") && rm -f test-suite.log \
+		tests/contract/recorded.log "${stems[@]/%/.trs}" "${stems[@]/%/.again.log}")
 	say "building the tests"
 	# shellcheck disable=SC2086 # a list of words
 	in_turn "$dir" run_make "$dir" "$@" libtestary.a $programs ||

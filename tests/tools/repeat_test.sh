@@ -57,10 +57,22 @@ echo pass >tests/b/parts.py
 chooses "a step's module" 'ci b'
 echo pass >tests/b/found_by_pattern.py
 chooses 'a module that nothing names' 'ci b'
+echo pass >tests/a/parts.py
+echo tests/a/parts.py >>tests/b/run
+equals "what a module of a test and of a step chooses" \
+	"$(bash script/repeat --list tests/a/parts.py | xargs)" 'ci b test tests/a/python.sh'
+git checkout -q .
 echo : >tests/a/long
 chooses 'a test of the soak' 'soak long'
 exits 1 bash script/repeat tests/a/absent.sh 2>"$work/err"
 assert_stderr 'not tests/a/absent.sh$'
+REPEAT_SECONDS=5m exits 1 bash script/repeat 2>"$work/err"
+assert_stderr 'must be numbers'
+mkdir tests/c
+echo 'exit 1' >tests/c/no_tier.sh
+exits 1 bash script/repeat 2>"$work/err"
+assert_stderr 'no test or step runs tests/c/no_tier.sh'
+rm -r tests/c
 
 # repeats STATUS LAST-LINE SEEDS ARGUMENT...: the tests have run with these seeds.
 repeats() {
@@ -73,6 +85,7 @@ write_test a/new.sh "$note_try" 'sleep 0.2'
 write_test a/skips.sh 'echo "skipped: no mounts"; exit 77'
 repeats 0 '1 passed, 0 failed' '1 2 3' HEAD
 has out 'new.sh passed 3 times' '^skipped tests/a/skips: no mounts$'
+repeats 0 '0 passed, 0 failed' '' ./tests/a/skips.sh
 REPEAT_SECONDS=0 repeats 0 '1 passed, 0 failed' 1 tests/a/new.sh
 repeats 0 '1 passed, 0 failed' '1 2 3' tests/b/run
 write_test a/new.sh "$note_try" '[[ $ARYAVARTH_SEED != 2 ]]'

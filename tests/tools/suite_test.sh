@@ -58,10 +58,12 @@ echo "\${ARYAVARTH_SEED-none}" >>"$work/seeds"
 [[ -n \${ARYAVARTH_SEED-} ]] || { echo 'FAILED: by chance'; exit 1; }
 END
 TESTS=tests/rare.sh exits 1 bash script/test >err 2>&1
-assert_stderr '^==> REPEATED: tests/rare.sh passed 3 times alone'
+assert_stderr '^==> REPEATED: tests/rare.sh did not fail in 3 tries alone'
 equals "the count after a rare failure" "$(tail -n 1 err)" '0 passed, 1 failed'
 equals "the seeds of the tries" "$(xargs <seeds)" 'none 7 7 7'
 has build/test/tests/rare.log '^FAILED: by chance$'
+ARYAVARTH_SEED=7 TESTS=tests/rare.sh bash script/test >err 2>&1
+check "the next run removes the log of the repetition" [ ! -e build/test/tests/rare.again.log ]
 
 for number in 1 2 3 4 5 6 7; do
 	echo 'exit 1' >tests/wrong$number.sh
