@@ -10,7 +10,7 @@ COPY . .
 RUN autoreconf -i && mkdir /build
 WORKDIR /build
 # Link-time optimisation (LTO). The objects are fat, so that the tests can link them without it.
-RUN /src/configure --disable-tests --with-cluster --with-jose \
+RUN /src/configure --disable-tests --with-cluster --with-jose --disable-dependency-tracking \
 	CFLAGS='-O2 -flto=auto -ffat-lto-objects' \
 	&& make -j"$(nproc)" && make install-strip DESTDIR=/image \
 	&& cp /src/debian/copyright /image/usr/local/share/doc/aryavarth
@@ -24,7 +24,8 @@ RUN /src/script/bootstrap && chown -R 65532:65532 /src /build
 # As in the image: without root, without debug checks, and with the data on a disk.
 USER 65532:65532
 RUN TMPDIR=/tmp BUILD_DIR=/build CFLAGS=-O2 /src/script/test --with-cluster --with-jose \
-	--enable-werror --disable-dchecks LDFLAGS='-s -fno-lto' && rm -r /build/tests
+	--enable-werror --disable-dchecks --disable-dependency-tracking LDFLAGS='-s -fno-lto' \
+	&& rm -r /build/tests
 
 FROM debian:trixie-slim
 RUN apt-get update \

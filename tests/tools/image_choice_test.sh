@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: docker/choose-tests chooses the tests of durability and of libraries with every seed, and
+# Promise: build-aux/image-tests chooses the tests of durability and of libraries with every seed, and
 # each other test with one of ten seeds. Each of its patterns names a test.
 # Tier: plain
 # shellcheck source=tests/lib/assert.sh
 . "$(dirname "$0")/../lib/assert.sh"
 
 cd "$work" || exit 1
-choose=$top/docker/choose-tests
+choose=$top/build-aux/image-tests
 always=(tests/durability/kill_test tests/rest/connection/line_test tests/cli/tls.sh)
 printf '%s\n' "${always[@]}" tests/other/{1..50}.sh >tests
 for seed in {1..10}; do
