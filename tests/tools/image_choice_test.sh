@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: build-aux/image-tests chooses the tests of durability and of libraries with every seed, and
-# each other test with one of ten seeds. Each of its patterns names a test.
+# Promise: build-aux/image-tests chooses the tests of durability and of libraries with every seed,
+# and each other test with one of ten seeds. Each of its patterns names a test.
 # Tier: plain
 # shellcheck source=tests/lib/assert.sh
 . "$(dirname "$0")/../lib/assert.sh"
