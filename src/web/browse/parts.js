@@ -61,6 +61,25 @@ addEventListener('pointerdown', () => (isPressed = true), true)
 for (const name of ['pointerup', 'pointercancel', 'blur'])
   addEventListener(name, () => setTimeout(() => (isPressed = false)))
 
+let lastTurn = 0
+/** @type {Map<string, number>} for each area of the page, the latest turn that has claimed it */
+const claimedTurns = new Map()
+
+/**
+ * A live update overlaps the refresh that opens a place, and either may end first. So each takes a
+ * turn before it reads, and claims AREA before it draws.
+ * @param {string} area
+ * @returns {() => boolean} claims AREA, unless a later turn has done so
+ */
+function takeTurn(area) {
+  const turn = ++lastTurn
+  return () => {
+    if (turn < (claimedTurns.get(area) ?? 0)) return false
+    claimedTurns.set(area, turn)
+    return true
+  }
+}
+
 const countText = (count, thing) =>
   `${count.toLocaleString('en')} ${thing}${count === 1 ? '' : 's'}`
 

@@ -2,7 +2,7 @@
 // How much of its quota a prefix uses. The limits are those of the shard that serves the page.
 /// <reference path="overview/types.d.ts" />
 /* global askJson, countText, hasTokens, make, may, me, part, place, read, Refusal, show,
-   sizeText */
+   sizeText, takeTurn */
 /* exported readQuotas, quotaOf, usageText, showQuota */
 
 /**
@@ -88,8 +88,9 @@ async function quotaContent({prefix, keys, value_bytes}) {
  * @param {Quota[][]} quotas
  */
 async function showQuota(folder, quotas) {
+  const claim = takeTurn('quota')
   const quota = enclosingQuota(folder, quotas)
   // A shard that is down must not keep the folders from being counted.
   const content = quota ? await quotaContent(quota).catch(() => []) : []
-  if (place.prefix === folder) part('quota').replaceChildren(...content)
+  if (place.prefix === folder && claim()) part('quota').replaceChildren(...content)
 }

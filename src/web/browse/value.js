@@ -225,19 +225,22 @@ function contentOfPlace(name, waiting, value) {
   return [make('p', {}, 'This key does not exist.'), ...create]
 }
 
-// Draws the value of the place, unless it is there already.
+// Draws the value of the place, unless it is there already: drawing takes the focus away.
 async function renderValue() {
   const asked = place
+  const claim = takeTurn('value')
   const {key} = asked
   const isReadable = key && may('read', key)
   const waiting = isReadable && waitingOf(key)
   if (key && shown?.key !== key) showValue(show(key), note('Loading...'))
   const entry = isReadable && !waiting ? await inform(key) : null
   const state = JSON.stringify([waiting, entry?.seq])
-  if (place !== asked || (shown?.key === key && shown.state === state)) return
+  const isShown = () => shown?.key === key && shown.state === state
+  if (place !== asked) return
+  if (isShown()) return void claim()
   const value = entry && (await load(key))
   await released()
-  if (place !== asked) return
+  if (place !== asked || !claim() || isShown()) return
   showValue(show(key), ...contentOfPlace(key, waiting, value))
   shown = {key, state}
 }
