@@ -70,18 +70,18 @@ async function describe(folder, places, quotas = []) {
 // Asks for one folder after the other, so that other requests need not wait.
 async function countKeys() {
   const {prefix} = place
-  const claim = takeTurn('counts')
-  const mayDraw = () => place.prefix === prefix && claim()
+  const claim = takeTurn()
   const places = may('stats', '') ? await askJson('places') : {}
   const isTold = Object.keys(places).length > 0 && mayBelow('read', prefix) && !place.contains
   const whole = isTold ? await describe(prefix, places) : ''
-  if (mayDraw()) part('where').textContent = whole
+  if (place.prefix === prefix && claim('where')) part('where').textContent = whole
   const quotas = await readQuotas()
   await showQuota(prefix, quotas)
   for (const link of part('list').querySelectorAll('[data-folder]')) {
     const {folder} = link.dataset
     const text = await describe(folder, places, quotas)
-    if (!mayDraw()) return
+    if (place.prefix !== prefix) return
+    if (!claim(`count of ${folder}`)) continue
     counts.set(folder, text)
     link.lastChild.textContent = text
   }
@@ -138,7 +138,7 @@ function showPlace({prefix, contains}) {
 
 async function renderList() {
   const asked = place
-  const claim = takeTurn('list')
+  const claim = takeTurn()
   const {prefix, page, key} = asked
   const scope = scopeOfList(asked)
   const isInView = key && listed.seqs.has(key) && listed.where?.startsWith(scope)
@@ -155,7 +155,7 @@ async function renderList() {
   const {fault} = list
   const found = await withPreviews(list.found)
   await released()
-  if (place !== asked || list.page !== asked.page || !claim()) return
+  if (place !== asked || list.page !== asked.page || !claim('list')) return
   showItems(found, scope + asked.page, prefix)
   showPageLinks(asked, list)
   revealKey(asked)

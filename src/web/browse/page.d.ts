@@ -77,7 +77,7 @@ declare function button(text: string, onclick: () => unknown, properties?: objec
 declare function note(...children: (Node | string)[]): HTMLElement
 declare function notify(message: string, remedy?: string, kind?: string): void
 declare function released(): Promise<void>
-declare function takeTurn(area: string): () => boolean
+declare function takeTurn(): (area: string) => boolean
 declare function attempt(work: () => unknown): Promise<unknown>
 declare function confirmThat(question: string, verb: string): Promise<boolean>
 declare function countText(count: number, thing: string): string

@@ -67,13 +67,12 @@ const claimedTurns = new Map()
 
 /**
  * A live update overlaps the refresh that opens a place, and either may end first. So each takes a
- * turn before it reads, and claims AREA before it draws.
- * @param {string} area
- * @returns {() => boolean} claims AREA, unless a later turn has done so
+ * turn before it reads, and claims an area before it draws there.
+ * @returns {(area: string) => boolean} claims the area, unless a later turn has done so
  */
-function takeTurn(area) {
+function takeTurn() {
   const turn = ++lastTurn
-  return () => {
+  return area => {
     if (turn < (claimedTurns.get(area) ?? 0)) return false
     claimedTurns.set(area, turn)
     return true

@@ -88,9 +88,9 @@ async function quotaContent({prefix, keys, value_bytes}) {
  * @param {Quota[][]} quotas
  */
 async function showQuota(folder, quotas) {
-  const claim = takeTurn('quota')
+  const claim = takeTurn()
   const quota = enclosingQuota(folder, quotas)
   // A shard that is down must not keep the folders from being counted.
   const content = quota ? await quotaContent(quota).catch(() => []) : []
-  if (place.prefix === folder && claim()) part('quota').replaceChildren(...content)
+  if (place.prefix === folder && claim('quota')) part('quota').replaceChildren(...content)
 }

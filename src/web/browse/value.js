@@ -228,7 +228,7 @@ function contentOfPlace(name, waiting, value) {
 // Draws the value of the place, unless it is there already: drawing takes the focus away.
 async function renderValue() {
   const asked = place
-  const claim = takeTurn('value')
+  const claim = takeTurn()
   const {key} = asked
   const isReadable = key && may('read', key)
   const waiting = isReadable && waitingOf(key)
@@ -237,10 +237,10 @@ async function renderValue() {
   const state = JSON.stringify([waiting, entry?.seq])
   const isShown = () => shown?.key === key && shown.state === state
   if (place !== asked) return
-  if (isShown()) return void claim()
+  if (isShown()) return void claim('value')
   const value = entry && (await load(key))
   await released()
-  if (place !== asked || !claim() || isShown()) return
+  if (place !== asked || !claim('value') || isShown()) return
   showValue(show(key), ...contentOfPlace(key, waiting, value))
   shown = {key, state}
 }

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict'
 import {createHash} from 'node:crypto'
 import {writeFileSync} from 'node:fs'
 import {browser, button, check, finish, folder, openPage, until} from './lib.mjs'
-import {main, namesOf, put, shows, start} from './rows-lib.mjs'
+import {fill, main, namesOf, put, shows, start} from './rows-lib.mjs'
 
 // A hidden page has no live updates. So the test decides which refresh sends a request.
 function beginHidden() {
@@ -89,6 +89,24 @@ await checkOvertaken(
   {place: '#prefix=count/', slow: /count&prefix=count\/in\//, prepare: () => put('count/in/a')},
   expectNewest(() => put('count/in/b'), textOf('#list .faint'), '2 keys')
 )
+
+const twoFolders = {
+  place: '#prefix=two/',
+  slow: /count&prefix=two\/a\//,
+  prepare: () => fill(['two/a/1', 'two/b/1', 'two/b/2'])
+}
+
+await checkOvertaken('the slower one goes on counting', twoFolders, async (page, arrive) => {
+  let isLiveUpdateStuck = false
+  await page.route(/count&prefix=two\/b\//, route => {
+    if (isLiveUpdateStuck) return route.continue()
+    isLiveUpdateStuck = true
+  })
+  await setHidden(page, false)
+  await until('the last request of the live update', () => isLiveUpdateStuck)
+  await arrive()
+  await shows(() => textOf('#list .faint')(page), '1 key,2 keys')
+})
 
 const digest = createHash('sha256').update('own').digest('hex')
 writeFileSync(`${folder}/refreshes-tokens`, `own write ${digest} own/ keys=9\n`)
