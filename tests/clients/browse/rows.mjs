@@ -506,5 +506,25 @@ for (const colorScheme of ['light', 'dark'])
     })
   }
 
+for (const colorScheme of ['light', 'dark']) {
+  const prefix = `flash-${colorScheme}/`
+  const options = {prepare: () => put(prefix + 'a'), colorScheme}
+  await checkAt(`a new row is readable: ${prefix}`, `#prefix=${prefix}`, options, async page => {
+    await lists(page, ['a'])
+    await put(prefix + 'b?ttl=1h')
+    await lists(page, ['a', 'b'])
+    // The flash may be over. So it begins again, and stays at its strongest colour.
+    const flash = await row(page, 'b').evaluate(item => {
+      item.style.animation = 'none'
+      item.getAnimations()
+      item.style.animation = ''
+      item.style.animationPlayState = 'paused'
+      return getComputedStyle(item).backgroundColor
+    })
+    assert.match(flash, /^rgb\(/)
+    await expectUsable(page, `flash-${colorScheme}`)
+  })
+}
+
 await main.kill()
 await finish()
