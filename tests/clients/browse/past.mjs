@@ -163,6 +163,8 @@ await check('a time can be chosen on a phone, in the dark', async () => {
   await page.getByLabel('or at').fill('2001-02-03T04:05:06')
   await button(page, 'Show').click()
   await until('the time', () => page.url().includes('past=2001-02-0'))
+  // The address changes first. Until the page follows, it has the old form, and the same row.
+  await page.locator('#view [aria-current=true]').waitFor({state: 'detached'})
   await row(page, 'phone/new').getByText('will be deleted').waitFor()
   await page.getByLabel('or at').fill('2999-02-03T04:05:06')
   await button(page, 'Show').click()
