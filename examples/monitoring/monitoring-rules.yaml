@@ -32,6 +32,15 @@ groups:
           summary: The keys of {{ $labels.instance }} take {{ $value | humanizePercentage }} of their memory
           description: >-
             At 100 %, new keys get 507. Delete keys, move some, or raise the memory limit.
+      - alert: AryavarthMemoryRefusals
+        expr: increase(aryavarth_memory_refusals_total[10m]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} lacks memory: {{ $labels.kind }}"
+          description: >-
+            The server has refused or disconnected clients, or refused new keys. Its log has
+            memory_short or memory_full. Raise the memory limit, or send less at once.
       - alert: AryavarthDiskFillsUp
         # A short window and a long "for" keep a single import from firing the alert.
         # History yields to writes, so it counts as free.

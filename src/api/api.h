@@ -79,9 +79,11 @@ struct ary_tokens;
  * Threads: one at a time. */
 void ary_api_set_tokens(struct ary_api *api, struct ary_tokens *tokens);
 
-/* Adapts the JWT cache and the table of callers to their memory cap. CONNECTIONS_MAX is the limit
- * of connections that the metrics show from now on. Threads: any. */
-void ary_api_fit_memory(struct ary_api *api, uint64_t connections_max);
+/* Adapts the JWT cache and the table of callers to their memory caps. Threads: any. */
+void ary_api_fit_memory(struct ary_api *api);
+
+/* Notes that COUNT connections are served, and that MAX would fit. Threads: any. */
+void ary_api_set_connections(struct ary_api *api, uint64_t count, uint64_t max);
 
 /* Begins a graceful shutdown: readiness probes fail from now on. Requests are still answered, with
  * `Connection: close`. */
@@ -119,6 +121,9 @@ struct ary_budget *ary_api_watchers(struct ary_api *api);
 /* Replaces the response to CALL with a 503. Call this if hijacking the socket for a change feed
  * fails for lack of a file descriptor or memory. */
 ARY_COLD void ary_api_refuse_watcher(struct ary_api *api, struct ary_call *call);
+
+/* Answers CALL with a 503, in place of parking it: it `is_waiter`, and there is no room for one. */
+ARY_COLD void ary_api_refuse_waiter(struct ary_api *api, struct ary_call *call);
 
 /* Fills call->response for a body that is not accepted, or a value that cannot be sent. STATUS is
  * the reason:

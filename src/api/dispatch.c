@@ -53,10 +53,10 @@ struct ary_api *ary_api_create(const struct ary_api_options *options)
 	atomic_init(&api->has_data, !options->awaits_data);
 	ary_budget_init(&api->flight_bytes, options->flight_bytes_max);
 	ary_budget_init(&api->long_body_bytes, options->flight_bytes_max / 2);
-	ary_budget_follow(&api->flight_bytes, ARY_MEMORY_BODIES, 1);
-	ary_budget_follow(&api->long_body_bytes, ARY_MEMORY_BODIES, 2);
+	ary_budget_follow(&api->flight_bytes, ARY_MEMORY_BODIES);
+	ary_budget_follow(&api->long_body_bytes, ARY_MEMORY_LONG_BODIES);
 	ary_budget_init(&api->delete_bytes, ARY_IMPORTER_BASE_BYTES);
-	ary_budget_follow(&api->delete_bytes, ARY_MEMORY_BODIES, ARY_IMPORTER_BASE_DIVISOR);
+	ary_budget_follow(&api->delete_bytes, ARY_MEMORY_IMPORT);
 	ary_budget_init(&api->watchers, options->watchers_max);
 	api->rate = ary_rate_create(options->env);
 	api->shed = ary_shed_create();
@@ -267,6 +267,14 @@ void ary_api_refuse_watcher(struct ary_api *api, struct ary_call *call)
 	complete(api, call);
 }
 
+void ary_api_refuse_waiter(struct ary_api *api, struct ary_call *call)
+{
+	(void)ary_problem_respond(call, ARY_PROBLEM_TOO_MANY_CONNECTIONS,
+				  "too many requests wait for changes");
+	call->response.close = true;
+	complete(api, call);
+}
+
 enum ary_step ary_api_begin_chunk(struct ary_api *api, struct ary_call *call)
 {
 	enum ary_step step = ary_access_recheck(api, call);
@@ -373,9 +381,14 @@ void ary_api_refuse(struct ary_api *api, struct ary_call *call, unsigned status,
 	complete(api, call);
 }
 
-void ary_api_fit_memory(struct ary_api *api, uint64_t connections_max)
+void ary_api_set_connections(struct ary_api *api, uint64_t count, uint64_t max)
 {
-	api->connections_max = connections_max;
+	api->connections = count;
+	api->connections_max = max;
+}
+
+void ary_api_fit_memory(struct ary_api *api)
+{
 	ary_subjects_fit_memory(api->rate->subjects);
 	ary_mutex_lock(&api->tokens_lock);
 	if (api->tokens != NULL && ary_tokens_users(api->tokens) != NULL)

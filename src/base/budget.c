@@ -3,26 +3,23 @@
 
 #include "base/check.h"
 #include "base/memory/memory.h"
-#include "base/number.h"
 
 void ary_budget_init(struct ary_budget *budget, uint64_t max)
 {
 	atomic_init(&budget->used, 0);
 	budget->max = max;
-	budget->divisor = 0;
+	budget->has_cap = false;
 }
 
-void ary_budget_follow(struct ary_budget *budget, enum ary_memory_use use, unsigned divisor)
+void ary_budget_follow(struct ary_budget *budget, enum ary_memory_use use)
 {
 	budget->use = use;
-	budget->divisor = divisor;
+	budget->has_cap = true;
 }
 
 uint64_t ary_budget_max(const struct ary_budget *budget)
 {
-	uint64_t cap = budget->divisor > 0 ? ary_memory_cap(budget->use) : UINT64_MAX;
-
-	return cap == UINT64_MAX ? budget->max : ary_min_u64(budget->max, cap / budget->divisor);
+	return budget->has_cap ? ary_memory_fit(budget->use, budget->max) : budget->max;
 }
 
 static bool fits_beside(uint64_t max, uint64_t used, uint64_t amount)
@@ -75,5 +72,5 @@ uint64_t ary_budget_used(const struct ary_budget *budget)
 
 bool ary_budget_is_capped(const struct ary_budget *budget)
 {
-	return ary_budget_max(budget) < budget->max;
+	return budget->has_cap && ary_memory_cap(budget->use) != UINT64_MAX;
 }

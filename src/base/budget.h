@@ -17,14 +17,14 @@ struct ary_budget {
 	_Atomic uint64_t used;
 	uint64_t max; /* constant */
 	enum ary_memory_use use;
-	unsigned divisor; /* 0: the budget follows no cap */
+	bool has_cap; /* the budget follows the cap of `use` */
 };
 
 void ary_budget_init(struct ary_budget *budget, uint64_t max);
 
-/* Also limits BUDGET to the cap of USE (memory/memory.h), divided by DIVISOR. Call it before other
- * threads use BUDGET. */
-void ary_budget_follow(struct ary_budget *budget, enum ary_memory_use use, unsigned divisor);
+/* Also limits BUDGET to the cap of USE (memory/memory.h). Call it before other threads use
+ * BUDGET. */
+void ary_budget_follow(struct ary_budget *budget, enum ary_memory_use use);
 
 /* The maximum that is in force now. */
 uint64_t ary_budget_max(const struct ary_budget *budget);
@@ -48,7 +48,7 @@ void ary_budget_give(struct ary_budget *budget, uint64_t amount);
 
 uint64_t ary_budget_used(const struct ary_budget *budget);
 
-/* Whether memory is short: a cap keeps the maximum below `max`. */
+/* Whether memory is short: BUDGET follows a cap that is in force. */
 bool ary_budget_is_capped(const struct ary_budget *budget);
 
 #endif

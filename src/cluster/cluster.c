@@ -55,11 +55,11 @@ size_t ary_cluster_peer_of(struct ary_cluster *cluster, uint64_t id)
 
 uint64_t ary_cluster_peer_bytes(const struct ary_cluster *cluster)
 {
-	uint64_t cap = ary_memory_cap(ARY_MEMORY_PEERS);
+	uint64_t cap = ary_memory_cap(ARY_MEMORY_REPLICATION);
 
 	if (cap == UINT64_MAX)
 		return cap;
-	return cap / 2 / (ary_max_u64(ary_peers_count(cluster->peers), 2) - 1);
+	return cap / (ary_max_u64(ary_peers_count(cluster->peers), 2) - 1);
 }
 
 static bool computes_updates(struct ary_cluster *cluster, size_t peer)

@@ -234,8 +234,7 @@ static bool has_room_locked(const struct ary_forwards *forwards,
 {
 	uint64_t weight = load == &forwards->overtaking ? OVERTAKING_WEIGHT : 1;
 
-	return weight * load->bytes <
-		       ary_min_u64(SENT_BYTES_MAX, ary_memory_cap(ARY_MEMORY_PEERS) / 2) &&
+	return weight * load->bytes < ary_memory_fit(ARY_MEMORY_FORWARDS, SENT_BYTES_MAX) &&
 	       weight * ary_write_codec_decoded_bytes(load->bytes, load->writes) <=
 		       forwards->window_bytes;
 }

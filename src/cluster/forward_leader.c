@@ -175,7 +175,7 @@ static bool charge_frame(struct forwarded_write *forwarded, uint64_t frame_bytes
 	const struct ary_write_head *head = &forwarded->head;
 	uint64_t bytes = ary_write_codec_decoded_bytes(frame_bytes, head->count);
 
-	if (budget == NULL || ary_memory_cap(ARY_MEMORY_PEERS) == UINT64_MAX)
+	if (budget == NULL || !ary_memory_is_short())
 		return true;
 	forwarded->charge.budget = budget;
 	if (head->upload == 0 && (head->is_batch || head->is_update)) {

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 #include "env/cgroup.h"
 
+#include <errno.h>
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/sysinfo.h>
 
 #include "base/number.h"
 #include "env/input.h"
@@ -27,15 +29,25 @@ struct grant {
 	uint64_t total_bytes;
 };
 
+/* A read has failed for lack of descriptors or memory. */
+static _Thread_local bool has_run_out;
+
 /* Returns the text of FOLDER/NAME, owned. It is empty if the file cannot be read. */
 static struct ary_buf read_text(const char *folder, const char *name)
 {
 	struct ary_buf text = {0};
+	struct ary_error err = {0};
 	char path[PATH_MAX];
 
-	if (snprintf(path, sizeof(path), "%s/%s", folder, name) >= (int)sizeof(path) ||
-	    ary_input_read_all(path, FILE_BYTES_MAX, &text, NULL) != ARY_OK)
+	if (snprintf(path, sizeof(path), "%s/%s", folder, name) >= (int)sizeof(path))
+		return text;
+	enum ary_status status = ary_input_read_all(path, FILE_BYTES_MAX, &text, &err);
+
+	if (status != ARY_OK)
 		ary_buf_release(&text);
+	if (status == ARY_NO_MEMORY || err.os_errno == EMFILE || err.os_errno == ENFILE ||
+	    err.os_errno == ENOMEM)
+		has_run_out = true;
 	return text;
 }
 
@@ -47,20 +59,32 @@ static struct ary_bytes word_at(struct ary_bytes line, unsigned skipped)
 	return ary_bytes_cut(ary_bytes_trim(line), ' ', &line);
 }
 
-/* Returns the number after SKIPPED words, in the first line of FOLDER/NAME that begins with LABEL.
- * NONE if there is no number, as for "max" and "-1". */
+/* Returns the first line of TEXT that begins with LABEL, or else an empty one. */
+static struct ary_bytes find_line(const struct ary_buf *text, const char *label)
+{
+	struct ary_bytes rest = text->size > 0 ? ary_buf_view(text) : ary_bytes_of("");
+
+	while (rest.size > 0 && !ary_bytes_start_with(rest, ary_bytes_of(label)))
+		ary_bytes_cut(rest, '\n', &rest);
+	return ary_bytes_cut(rest, '\n', &rest);
+}
+
+/* Returns the number after SKIPPED words of that line. NONE if there is no number, as for "max" and
+ * "-1". */
+static uint64_t find_field(const struct ary_buf *text, const char *label, unsigned skipped)
+{
+	uint64_t number;
+
+	return ary_parse_u64(word_at(find_line(text, label), skipped), &number) ? number : NONE;
+}
+
+/* As find_field, in FOLDER/NAME. */
 static uint64_t read_field(const char *folder, const char *name, const char *label,
 			   unsigned skipped)
 {
 	struct ary_buf text = read_text(folder, name);
-	struct ary_bytes rest = ary_buf_view(&text);
-	uint64_t number;
+	uint64_t number = find_field(&text, label, skipped);
 
-	while (rest.size > 0 && !ary_bytes_start_with(rest, ary_bytes_of(label)))
-		ary_bytes_cut(rest, '\n', &rest);
-	if (rest.size == 0 ||
-	    !ary_parse_u64(word_at(ary_bytes_cut(rest, '\n', &rest), skipped), &number))
-		number = NONE;
 	ary_buf_release(&text);
 	return number;
 }
@@ -183,11 +207,51 @@ static void confine_by_v2(struct group *group, struct grant *grant)
 	} while (ascend(group));
 }
 
-static uint64_t read_host_bytes(const char *root, const char *label, uint64_t otherwise)
+/* Returns the bytes of a line "LABEL  NUMBER kB" in TEXT, where a tab may follow LABEL. */
+static uint64_t find_host_bytes(const struct ary_buf *text, const char *label, uint64_t otherwise)
 {
-	uint64_t kib = read_field(root, "proc/meminfo", label, 1);
+	struct ary_bytes line = find_line(text, label);
+	uint64_t kib;
 
-	return kib < NONE / 1024 ? kib * 1024 : otherwise;
+	ary_bytes_cut(line, ':', &line);
+	return ary_parse_u64(word_at(line, 0), &kib) && kib < NONE / 1024 ? kib * 1024 : otherwise;
+}
+
+static uint64_t ask_ram_bytes(void)
+{
+	struct sysinfo info;
+
+	return sysinfo(&info) == 0 ? (uint64_t)info.totalram * info.mem_unit : NONE;
+}
+
+/* The host, and the memory group of the process. */
+struct view {
+	bool has_group;
+	struct group group;
+	struct grant host;
+	uint64_t available_bytes; /* of the host's RAM; NONE: unknown */
+	uint64_t free_swap_bytes;
+};
+
+static void read_view(const char *root, struct view *out)
+{
+	out->has_group = find_group(root, "memory", &out->group);
+	uint64_t swappiness = out->has_group ? read_number(out->group.path, "memory.swappiness")
+					     : NONE;
+	struct ary_buf meminfo = read_text(root, "proc/meminfo");
+
+	if (swappiness == NONE)
+		swappiness = read_number(root, "proc/sys/vm/swappiness");
+	out->host = (struct grant){
+		.ram_bytes = find_host_bytes(&meminfo, "MemTotal:", NONE),
+		.swap_bytes = swappiness > 0 ? find_host_bytes(&meminfo, "SwapTotal:", 0) : 0,
+		.total_bytes = NONE,
+	};
+	if (out->host.ram_bytes == NONE)
+		out->host.ram_bytes = ask_ram_bytes();
+	out->available_bytes = find_host_bytes(&meminfo, "MemAvailable:", NONE);
+	out->free_swap_bytes = swappiness > 0 ? find_host_bytes(&meminfo, "SwapFree:", 0) : 0;
+	ary_buf_release(&meminfo);
 }
 
 static uint64_t total_of(const struct grant *grant)
@@ -197,29 +261,127 @@ static uint64_t total_of(const struct grant *grant)
 	return ary_min_u64(sum, grant->total_bytes);
 }
 
-static void read_memory(const char *root, struct ary_cgroup_limits *out)
+static void read_limit(const struct view *view, struct ary_cgroup_limits *out)
 {
-	struct group group;
-	bool has_group = find_group(root, "memory", &group);
-	uint64_t swappiness = has_group ? read_number(group.path, "memory.swappiness") : NONE;
+	struct group group = view->group;
+	struct grant grant = view->host;
 
-	if (swappiness == NONE)
-		swappiness = read_number(root, "proc/sys/vm/swappiness");
-	const struct grant host = {
-		.ram_bytes = read_host_bytes(root, "MemTotal:", NONE),
-		.swap_bytes = swappiness > 0 ? read_host_bytes(root, "SwapTotal:", 0) : 0,
-		.total_bytes = NONE,
-	};
-	struct grant grant = host;
-
-	if (has_group && group.is_v1)
+	if (view->has_group && group.is_v1)
 		confine_by_v1(&group, &grant);
-	else if (has_group)
+	else if (view->has_group)
 		confine_by_v2(&group, &grant);
 	out->memory_bytes = total_of(&grant) != NONE ? total_of(&grant) : 0;
 	out->swap_bytes = ary_less_u64(out->memory_bytes, grant.ram_bytes);
-	out->is_confined = total_of(&grant) < total_of(&host);
+	out->is_confined = total_of(&grant) < total_of(&view->host);
 }
+
+/* ---- What is available ---- */
+
+static uint64_t or_zero(uint64_t number)
+{
+	return number != NONE ? number : 0;
+}
+
+/* The limits of one group, and what it holds that the kernel cannot drop. */
+struct usage {
+	uint64_t ram_bytes, used_ram_bytes;
+	uint64_t swap_bytes, used_swap_bytes;
+};
+
+/* memory.stat of v1 does not say how much of the kernel's memory is a cache. So none counts. */
+static struct usage read_usage_v1(const char *path)
+{
+	struct ary_buf stat = read_text(path, "memory.stat");
+	uint64_t ram = ary_min_u64(read_number(path, "memory.limit_in_bytes"),
+				   find_field(&stat, "hierarchical_memory_limit ", 1));
+	const struct usage usage = {
+		.ram_bytes = ram,
+		.used_ram_bytes = or_zero(find_field(&stat, "total_rss ", 1)) +
+				  or_zero(find_field(&stat, "total_shmem ", 1)),
+		.swap_bytes = ary_less_u64(find_field(&stat, "hierarchical_memsw_limit ", 1), ram),
+		.used_swap_bytes = or_zero(find_field(&stat, "total_swap ", 1)),
+	};
+
+	ary_buf_release(&stat);
+	return usage;
+}
+
+static struct usage read_usage_v2(const char *path)
+{
+	struct usage usage = {
+		.ram_bytes = ary_min_u64(read_number(path, "memory.max"),
+					 read_number(path, "memory.high")),
+		.swap_bytes = read_number(path, "memory.swap.max"),
+	};
+
+	if (usage.swap_bytes != NONE || usage.ram_bytes != NONE)
+		usage.used_swap_bytes = or_zero(read_number(path, "memory.swap.current"));
+	if (usage.ram_bytes == NONE)
+		return usage;
+	struct ary_buf stat = read_text(path, "memory.stat");
+
+	usage.used_ram_bytes =
+		ary_less_u64(or_zero(read_number(path, "memory.current")),
+			     or_zero(find_field(&stat, "active_file ", 1)) +
+				     or_zero(find_field(&stat, "inactive_file ", 1)) +
+				     or_zero(find_field(&stat, "slab_reclaimable ", 1)));
+	ary_buf_release(&stat);
+	return usage;
+}
+
+/* Lowers OUT to the group of VIEW, or to an ancestor, if that has less available. */
+static void find_tightest(const struct view *view, struct ary_cgroup_memory *out)
+{
+	struct group group = view->group;
+	uint64_t free_swap_bytes = view->free_swap_bytes;
+
+	do {
+		const struct usage usage = group.is_v1 ? read_usage_v1(group.path)
+						       : read_usage_v2(group.path);
+
+		lower(&free_swap_bytes, ary_less_u64(usage.swap_bytes, usage.used_swap_bytes));
+		if (usage.ram_bytes >= view->host.ram_bytes)
+			continue;
+		uint64_t available = ary_less_u64(usage.ram_bytes, usage.used_ram_bytes) +
+				     free_swap_bytes;
+
+		if (available < out->available_bytes) {
+			out->available_bytes = available;
+			out->whole_bytes = usage.ram_bytes + usage.used_swap_bytes +
+					   free_swap_bytes;
+		}
+	} while (ascend(&group));
+}
+
+bool ary_cgroup_read_memory(const char *root, struct ary_cgroup_memory *out)
+{
+	struct ary_cgroup_limits limits;
+	struct view view = {0};
+
+	has_run_out = false;
+	read_view(root, &view);
+	read_limit(&view, &limits);
+	*out = (struct ary_cgroup_memory){.limit_bytes = limits.memory_bytes};
+	if (view.available_bytes == NONE)
+		return !has_run_out;
+	out->whole_bytes = total_of(&view.host);
+	out->available_bytes = view.available_bytes + view.free_swap_bytes;
+	if (view.has_group)
+		find_tightest(&view, out);
+	return !has_run_out;
+}
+
+uint64_t ary_cgroup_read_own_bytes(const char *root)
+{
+	struct ary_buf status = read_text(root, "proc/self/status");
+	uint64_t bytes = find_host_bytes(&status, "RssAnon:", 0) +
+			 find_host_bytes(&status, "VmSwap:", 0);
+
+	ary_buf_release(&status);
+	return bytes;
+}
+
+/* ---- Processors ---- */
 
 static uint64_t read_quota(const struct group *group)
 {
@@ -235,9 +397,11 @@ static uint64_t read_quota(const struct group *group)
 struct ary_cgroup_limits ary_cgroup_read_limits(const char *root)
 {
 	struct ary_cgroup_limits limits = {.cpus = NONE};
+	struct view view = {0};
 	struct group group;
 
-	read_memory(root, &limits);
+	read_view(root, &view);
+	read_limit(&view, &limits);
 	for (bool exists = find_group(root, "cpu", &group); exists; exists = ascend(&group))
 		lower(&limits.cpus, read_quota(&group));
 	return limits;

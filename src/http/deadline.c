@@ -40,6 +40,7 @@ void ary_deadline_set(struct ary_deadlines *deadlines, struct ary_deadline *dead
 	ary_deadline_clear(deadlines, deadline);
 	deadline->kind = kind;
 	deadline->was_at_eof = false;
+	deadline->progress_ms = now_ms;
 	deadline->at_ms = now_ms + queue->length_ms;
 	TAILQ_INSERT_TAIL(&queue->list, deadline, link);
 }
@@ -117,6 +118,27 @@ void ary_deadlines_expire(struct ary_deadlines *deadlines, uint64_t now_ms)
 				ary_net_shutdown(deadline->fd);
 		}
 	}
+}
+
+uint64_t ary_deadlines_hasten(struct ary_deadlines *deadlines, struct ary_deadline_choice choice,
+			      uint64_t now_ms)
+{
+	struct ary_deadline_queue *queue = &deadlines->queues[choice.kind];
+	struct ary_deadline *next = TAILQ_FIRST(&queue->list);
+	uint64_t count = 0;
+
+	while (next != NULL && count < choice.count_max &&
+	       next->at_ms - queue->length_ms + choice.age_ms <= now_ms) {
+		struct ary_deadline *deadline = next;
+
+		next = TAILQ_NEXT(deadline, link);
+		if (deadline->keeps_output || deadline->progress_ms + choice.stalled_ms > now_ms)
+			continue;
+		ary_deadline_clear(deadlines, deadline);
+		ary_net_shutdown(deadline->fd);
+		count++;
+	}
+	return count;
 }
 
 static void drop_gone_of(struct ary_deadlines *deadlines, enum ary_deadline_kind kind)

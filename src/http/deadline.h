@@ -28,9 +28,10 @@ struct ary_deadline {
 	TAILQ_ENTRY(ary_deadline) link;
 	enum ary_deadline_kind kind; /* ARY_DEADLINE_KINDS means that no deadline is set */
 	uint64_t at_ms;
-	int fd;		   /* the socket to shut down when the deadline expires */
-	bool was_at_eof;   /* the last check found that the client had closed */
-	bool keeps_output; /* shut down only reading, so that an error reply can be sent */
+	uint64_t progress_ms; /* when it was set, or when the owner last got bytes of a body */
+	int fd;		      /* the socket to shut down when the deadline expires */
+	bool was_at_eof;      /* the last check found that the client had closed */
+	bool keeps_output;    /* shut down only reading, so that an error reply can be sent */
 };
 
 struct ary_deadline_queue {
@@ -64,6 +65,19 @@ int64_t ary_deadlines_wait_ms(const struct ary_deadlines *deadlines, uint64_t no
 
 /* Shuts down the sockets whose deadline has expired at NOW_MS, and clears these deadlines. */
 void ary_deadlines_expire(struct ary_deadlines *deadlines, uint64_t now_ms);
+
+/* Which deadlines ary_deadlines_hasten lets expire. */
+struct ary_deadline_choice {
+	enum ary_deadline_kind kind;
+	uint64_t age_ms;     /* at least so long ago it was set */
+	uint64_t stalled_ms; /* at least so long ago the client made progress */
+	uint64_t count_max;
+};
+
+/* To free memory, lets the oldest deadlines of CHOICE expire at NOW_MS. Returns their number.
+ * Streams of lines are spared, because they may be silent between two lines. */
+uint64_t ary_deadlines_hasten(struct ary_deadlines *deadlines, struct ary_deadline_choice choice,
+			      uint64_t now_ms);
 
 /* Aborts all unfinished request bodies. Shuts down only the reading side of their sockets, so that
  * the clients can still get an error reply. False: there are no such bodies. */

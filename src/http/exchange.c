@@ -10,7 +10,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/alloc.h"
 #include "base/check.h"
 #include "http/finalize.h"
 #include "http/header_space.h"
@@ -18,115 +17,9 @@
 #include "http/reply.h"
 #include "http/request.h"
 #include "http/request_check.h"
-
-enum state {
-	STATE_IDLE,    /* between requests; the request line may have arrived */
-	STATE_ADMIT,   /* waits before the body until the api layer can check the head */
-	STATE_BODY,    /* receives the body, then begins the call */
-	STATE_STORING, /* waits in the middle of the body until a chunk is stored */
-	STATE_DRAIN,   /* the response is set; discards the rest of the body, then replies */
-	STATE_REPLIED, /* replied directly on the socket; lingering close follows */
-	STATE_PARKED,  /* waits until another thread has its reply ready */
-	STATE_REPLY,   /* MHD sends the response */
-};
-
-struct exchange {
-	struct ary_exchanges *shared;
-	struct MHD_Connection *connection;
-	struct ary_deadline deadline;
-	enum state state;
-	struct ary_slot slot;
-	bool is_in_flight;		  /* a request is counted in `shared->flight` */
-	bool is_gone;			  /* the connection has ended before its reply was ready */
-	struct ary_http_request *request; /* NULL between two requests */
-	struct ary_waiter waiter;
-};
-
-static void set_deadline(struct exchange *exchange, enum ary_deadline_kind kind)
-{
-	ary_deadline_set(&exchange->shared->deadlines, &exchange->deadline, kind,
-			 exchange->shared->now_ms);
-}
-
-/* ---- Connections ---- */
-
-static struct exchange *create(struct ary_exchanges *shared, struct MHD_Connection *connection)
-{
-	const union MHD_ConnectionInfo *info =
-		MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD);
-	struct exchange *exchange = info != NULL ? ary_try_alloc_zeroed(sizeof(*exchange)) : NULL;
-
-	if (exchange == NULL)
-		return NULL;
-	exchange->shared = shared;
-	exchange->connection = connection;
-	ary_deadline_init(&exchange->deadline, info->connect_fd);
-	shared->deadlines.opened++;
-	set_deadline(exchange, ARY_DEADLINE_HEADER);
-	exchange->slot.fd = info->connect_fd;
-	ary_slot_open(&shared->slots, &exchange->slot, shared->now_ms);
-	return exchange;
-}
-
-static void reset(struct exchange *exchange)
-{
-	if (exchange->request != NULL && exchange->request->has_call) {
-		ary_finalize_end(exchange->shared, exchange->request);
-		ary_body_end(&exchange->request->body);
-		ary_api_release_call(&exchange->request->call);
-	}
-	if (exchange->is_in_flight) {
-		exchange->is_in_flight = false;
-		ary_wait_group_leave(exchange->shared->flight);
-	}
-	ary_request_pool_put(&exchange->shared->pool, exchange->request);
-	exchange->request = NULL;
-	exchange->state = STATE_IDLE;
-}
-
-static void destroy(struct exchange *exchange)
-{
-	reset(exchange);
-	ary_slot_release(&exchange->shared->slots, &exchange->slot);
-	free(exchange);
-}
-
-/* Call when the connection has ended. Frees EXCHANGE (NULL is fine), unless its reply is still
- * pending. Such an exchange is an orphan (http/slots.h). */
-static void disconnect(struct exchange *exchange)
-{
-	if (exchange == NULL)
-		return;
-	ary_deadline_clear(&exchange->shared->deadlines, &exchange->deadline);
-	exchange->is_gone = ary_waiters_abandon(&exchange->shared->waiters, &exchange->waiter);
-	if (exchange->is_gone)
-		ary_slot_orphan(exchange->shared->slots.all, &exchange->slot);
-	else
-		destroy(exchange);
-}
-
-void ary_exchange_on_orphan(struct ary_waiter *waiter)
-{
-	struct exchange *exchange =
-		(struct exchange *)(void *)((char *)waiter - offsetof(struct exchange, waiter));
-
-	if (exchange->is_gone)
-		destroy(exchange);
-	else
-		reset(exchange);
-}
-
-void ary_exchange_on_connection(void *context, struct MHD_Connection *connection, void **socket,
-				enum MHD_ConnectionNotificationCode code)
-{
-	if (code == MHD_CONNECTION_NOTIFY_STARTED) {
-		*socket = create(context, connection);
-		return;
-	}
-	disconnect(*socket);
-	*socket = NULL;
-	((struct ary_exchanges *)context)->has_changed = true;
-}
+#include "http/exchange_private.h"
+#include "http/upstream/client.h"
+#include "api/proxy/proxy.h"
 
 /* ---- The end of a request ---- */
 
@@ -191,7 +84,10 @@ static enum MHD_Result reply(struct exchange *exchange)
 	exchange->deadline.keeps_output = false;
 	set_deadline(exchange, ARY_DEADLINE_REPLY);
 	ary_body_end(&exchange->request->body);
-	ary_finalize_response(exchange->shared, exchange->request);
+	if (call->is_waiter && !ary_slot_wake(exchange->shared->slots.all, &exchange->slot))
+		call->response.close = true;
+	ary_meter_expect(&exchange->slot.meter,
+			 ary_finalize_response(exchange->shared, exchange->request));
 	if (call->response.is_cached)
 		return ary_reply_queue_cached(exchange->connection, &call->response,
 					      exchange->request->cached);
@@ -222,7 +118,7 @@ static void await_key(struct ary_call *call)
 	struct exchange *exchange = call->http_context;
 
 	ary_watchers_await_key(exchange->shared->watchers, &exchange->request->key_wait, call,
-			       exchange->deadline.fd);
+			       exchange->deadline.fd, &exchange->slot.meter);
 }
 
 /* Parks the request until its result is ready. In the middle of a request body, this suspends the
@@ -266,10 +162,26 @@ static enum MHD_Result hijack(struct exchange *exchange)
 	return MHD_YES;
 }
 
+/* Parks a request that begins to wait for a change, or refuses it. */
+static enum MHD_Result park_waiter(struct exchange *exchange)
+{
+	struct ary_exchanges *shared = exchange->shared;
+	struct ary_call *call = &exchange->request->call;
+	uint64_t proxy_bytes = ary_proxy_is_active(call) ? ARY_UPSTREAM_TRANSFER_BYTES : 0;
+
+	if (ary_slot_wait(shared->slots.all, &exchange->slot,
+			  shared->room_bytes - exchange->request->room_bytes, proxy_bytes))
+		return park(exchange, STATE_PARKED);
+	ary_api_refuse_waiter(shared->api, call);
+	return reply(exchange);
+}
+
 static enum MHD_Result handle_step(struct exchange *exchange, enum ary_step step)
 {
 	if (step == ARY_STEP_PARK)
-		return park(exchange, STATE_PARKED);
+		return exchange->request->call.is_waiter && !exchange->slot.is_waiter
+			       ? park_waiter(exchange)
+			       : park(exchange, STATE_PARKED);
 	if (step == ARY_STEP_HIJACK)
 		return hijack(exchange);
 	return reply(exchange);
@@ -510,6 +422,7 @@ static enum MHD_Result handle_body(struct exchange *exchange, struct ary_bytes *
 
 	if (exchange->shared->is_closing && exchange->state != STATE_REPLIED)
 		return MHD_NO;
+	exchange->deadline.progress_ms = exchange->shared->now_ms;
 	if (!ary_body_is_last(&exchange->request->body, *data))
 		ary_waiters_note_work(&exchange->shared->waiters);
 	if (exchange->request->call.is_streamed && exchange->state == STATE_BODY)
@@ -570,31 +483,4 @@ enum MHD_Result ary_exchange_on_request(void *context, struct MHD_Connection *co
 	enum MHD_Result result = handle_body(exchange, &input);
 	*data_size = input.size;
 	return result;
-}
-
-void ary_exchange_on_completed(void *context, struct MHD_Connection *connection, void **request,
-			       enum MHD_RequestTerminationCode code)
-{
-	struct exchange *exchange = *request;
-
-	(void)context;
-	(void)connection;
-	(void)code;
-	*request = NULL;
-	if (exchange == NULL)
-		return;
-	ary_waiters_note_work(&exchange->shared->waiters);
-	if (ary_waiters_abandon(&exchange->shared->waiters, &exchange->waiter)) {
-		exchange->request->call.client_fd = -1;
-		return;
-	}
-	bool is_refused = exchange->state == STATE_DRAIN && !exchange->is_in_flight;
-	if ((exchange->state == STATE_BODY || is_refused) &&
-	    (exchange->deadline.keeps_output || exchange->shared->is_closing))
-		exchange->request->abort_status =
-			ary_body_abort(&exchange->request->body, exchange->deadline.fd, is_refused);
-	exchange->deadline.keeps_output = false;
-	reset(exchange);
-	set_deadline(exchange, ARY_DEADLINE_IDLE);
-	ary_slot_idle(&exchange->shared->slots, &exchange->slot, exchange->shared->now_ms);
 }

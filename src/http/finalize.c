@@ -43,7 +43,7 @@ static uint64_t body_bytes(const struct ary_exchanges *shared, const struct ary_
 	return ary_reply_is_size_only(call) ? 0 : call->response.body.size;
 }
 
-void ary_finalize_count(struct ary_exchanges *shared, struct ary_http_request *request)
+uint64_t ary_finalize_count(struct ary_exchanges *shared, struct ary_http_request *request)
 {
 	struct ary_outcome outcome = {
 		.status = request->call.response.status,
@@ -51,6 +51,7 @@ void ary_finalize_count(struct ary_exchanges *shared, struct ary_http_request *r
 	};
 
 	account(shared, request, &outcome);
+	return outcome.bytes;
 }
 
 void ary_finalize_end(struct ary_exchanges *shared, struct ary_http_request *request)
@@ -136,7 +137,7 @@ bool ary_finalize_defer(struct ary_exchanges *shared, const struct ary_http_requ
 	return true;
 }
 
-void ary_finalize_response(struct ary_exchanges *shared, struct ary_http_request *request)
+uint64_t ary_finalize_response(struct ary_exchanges *shared, struct ary_http_request *request)
 {
 	struct ary_budget *flight_bytes = ary_api_flight_bytes(shared->api);
 	struct ary_call *call = &request->call;
@@ -153,5 +154,5 @@ void ary_finalize_response(struct ary_exchanges *shared, struct ary_http_request
 		}
 		request->is_charged = true;
 	}
-	ary_finalize_count(shared, request);
+	return ary_finalize_count(shared, request);
 }

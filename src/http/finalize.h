@@ -34,11 +34,13 @@ bool ary_finalize_defer(struct ary_exchanges *shared, const struct ary_http_requ
 
 /* Makes the response to REQUEST final, for libmicrohttpd to send, and counts REQUEST in the
  * metrics. A response that exceeds a memory limit is replaced by an error. The memory of the body
- * is charged to the budget of bytes in flight, unless the response is cached. */
-void ary_finalize_response(struct ary_exchanges *shared, struct ary_http_request *request);
+ * is charged to the budget of bytes in flight, unless the response is cached. Returns the size
+ * of the body, which may be ARY_BODY_SIZE_UNKNOWN. */
+uint64_t ary_finalize_response(struct ary_exchanges *shared, struct ary_http_request *request);
 
-/* Counts REQUEST, whose response is final, in the metrics and the access log. */
-void ary_finalize_count(struct ary_exchanges *shared, struct ary_http_request *request);
+/* Counts REQUEST, whose response is final, in the metrics and the access log. Returns as
+ * ary_finalize_response. */
+uint64_t ary_finalize_count(struct ary_exchanges *shared, struct ary_http_request *request);
 
 /* Call when REQUEST is over. Gives back the charge for its response. If REQUEST was not counted
  * yet, because the client left or the body was aborted, counts it in the metrics and the access

@@ -20,10 +20,17 @@
 #include "http/exchange.h"
 #include "http/header_space.h"
 #include "net/socket.h"
-#include "net/stalled.h"
+#include "http/reclaim.h"
+#include "base/memory/clients.h"
+#include "base/memory/shortage.h"
 
-/* How often a loop adapts to the memory caps. No index uses up ample memory in the longer time. */
-enum { FIT_MS = 250, FIT_AMPLE_MS = 5000 };
+enum {
+	/* How often a loop adapts to the memory caps: with a limit, without, and while the clients
+	 * exceed their cap. */
+	FIT_MS = 250,
+	FIT_UNLIMITED_MS = 5000,
+	FIT_EXCESS_MS = 20,
+};
 
 struct ary_loop {
 	struct ary_exchanges exchanges;
@@ -36,6 +43,8 @@ struct ary_loop {
 	uint64_t cache_bytes_max;
 	unsigned loops;	 /* how many share the cap of the reply caches */
 	uint64_t fit_ms; /* when to adapt to the memory caps next */
+	uint64_t watched_ms;
+	struct ary_reclaim reclaim;
 
 	struct ary_mutex mutex; /* guards the three flags below */
 	struct ary_cond changed;
@@ -160,6 +169,15 @@ static bool handle_commands(struct ary_loop *loop)
 	return goes_on;
 }
 
+static void show_slots(const struct ary_loop *loop)
+{
+	const struct ary_slots *slots = loop->exchanges.slots.all;
+
+	if (!loop->exchanges.is_for_probes)
+		ary_api_set_connections(loop->exchanges.api, ary_budget_used(&slots->used),
+					ary_slots_max(slots));
+}
+
 /* Updates the number of connections from libmicrohttpd's own count. If libmicrohttpd closes a new
  * connection at once for lack of memory, it may not report that connection. */
 static void count_connections(struct ary_loop *loop)
@@ -170,6 +188,7 @@ static void count_connections(struct ary_loop *loop)
 	ARY_CHECK(info);
 	ary_listener_count(&loop->listener, info->num_connections);
 	ary_request_stats_set_connections(loop->exchanges.request_stats, info->num_connections);
+	show_slots(loop);
 }
 
 static void take_connections(struct ary_loop *loop)
@@ -185,19 +204,31 @@ static void take_connections(struct ary_loop *loop)
 static void fit_memory(struct ary_loop *loop)
 {
 	struct ary_exchanges *exchanges = &loop->exchanges;
-	bool is_ample = ary_memory_default_cap(ARY_MEMORY_HOT) == UINT64_MAX;
 
-	loop->fit_ms = exchanges->now_ms + (is_ample ? FIT_AMPLE_MS : FIT_MS);
+	loop->fit_ms = exchanges->now_ms + (ary_memory_limit() > 0 ? FIT_MS : FIT_UNLIMITED_MS);
 	if (exchanges->is_for_probes)
 		return;
 	ary_reply_cache_resize(&loop->replies,
 			       ary_min_u64(loop->cache_bytes_max,
 					   ary_memory_cap(ARY_MEMORY_HOT) / loop->loops));
-	ary_slots_fit_memory(exchanges->slots.all);
-	ary_api_fit_memory(exchanges->api, ary_budget_max(&exchanges->slots.all->used));
-	unsigned evicted = ary_stalled_evict(exchanges->now_ms);
-	if (evicted > 0)
-		ary_diag(ARY_DIAG_WARN, "stalled_clients_reset", "count=%u", evicted);
+	ary_reclaim_run(&loop->reclaim, exchanges);
+	ary_api_fit_memory(exchanges->api);
+	show_slots(loop);
+	ary_shortage_log(exchanges->now_ms);
+}
+
+/* A busy loop does this once a millisecond, because bodies and keys may grow fast. */
+static void watch_memory(struct ary_loop *loop)
+{
+	struct ary_exchanges *exchanges = &loop->exchanges;
+	uint64_t now_ms = exchanges->now_ms;
+
+	loop->watched_ms = now_ms;
+	if (!exchanges->is_for_probes)
+		ary_clients_note_bodies(ary_budget_used(ary_api_flight_bytes(exchanges->api)));
+	if (now_ms >= loop->fit_ms ||
+	    (now_ms + FIT_MS >= loop->fit_ms + FIT_EXCESS_MS && ary_clients_excess() > 0))
+		fit_memory(loop);
 }
 
 /* One iteration of the event loop. If there is work to do at once, it does not wait for events.
@@ -213,8 +244,8 @@ static void turn(struct ary_loop *loop, int wait_ms)
 	exchanges->has_changed = false;
 	exchanges->has_read_value = false;
 	ary_shed_begin_iteration(&exchanges->queue, loop->listener.backlog_ms);
-	if (exchanges->now_ms >= loop->fit_ms)
-		fit_memory(loop);
+	if (exchanges->now_ms != loop->watched_ms)
+		watch_memory(loop);
 	take_connections(loop);
 	ary_deadlines_expire(&exchanges->deadlines, exchanges->now_ms);
 	ary_waiters_resume(&exchanges->waiters);
@@ -288,6 +319,7 @@ enum ary_status ary_loop_create(const struct ary_loop_options *options, struct a
 	loop->exchanges.room_bytes = ary_header_space_total(options->server);
 	loop->cache_bytes_max = options->server->cache_bytes_max;
 	loop->loops = options->server->loops;
+	ary_reclaim_init(&loop->reclaim, loop->loops);
 	loop->exchanges.now_ns = ary_monotonic_ns(ary_env_posix());
 	loop->exchanges.now_ms = loop->exchanges.now_ns / 1000000;
 	loop->exchanges.request_stats = ary_request_stats_add_thread(options->api);

@@ -16,18 +16,8 @@
 #include "net/buffers.h"
 #include "net/tls/terminator.h"
 
-/* What a client counts against its cap. The figures of net/buffers.h are for idle and for
- * stalled clients, and these lie between them. */
-enum {
-	/* Beside the header space: the request, the socket, and a share of the surplus. */
-	CONNECTION_BYTES = 32 * 1024,
-	/* The session, the socket pair, and a share of the handshakes. */
-	CONNECTION_TLS_BYTES = 48 * 1024,
-	WATCHER_BYTES = 16 * 1024,
-	WATCHER_TLS_BYTES = 16 * 1024,
-	/* So that eight connections are served, however large the header space is. */
-	CONNECTION_BYTES_MAX = 768 * 1024,
-};
+/* What a connection takes beside its header space: a request, and its socket in the kernel. */
+enum { CONNECTION_BYTES = 5 * 1024 };
 
 struct ary_server {
 	struct ary_wait_group flight;
@@ -140,22 +130,22 @@ bool ary_server_set_ca(struct ary_server *server, struct ary_bytes pem)
 
 /* ---- Memory ---- */
 
-static void follow_caps(struct ary_server *server, const struct ary_server_options *options)
+static void follow_memory(struct ary_server *server, const struct ary_server_options *options)
 {
-	bool has_tls = options->credentials != NULL;
-	uint64_t bytes = ary_loop_connection_bytes(options, MHD_get_version()) + CONNECTION_BYTES +
-			 (has_tls ? CONNECTION_TLS_BYTES : 0);
+	const struct ary_slot_costs costs = {
+		.connection_bytes = ary_loop_connection_bytes(options, MHD_get_version()) +
+				    CONNECTION_BYTES,
+		.tls_bytes = options->credentials != NULL ? ARY_TLS_SESSION_BYTES : 0,
+	};
 
-	ary_budget_follow(&server->slots.used, ARY_MEMORY_CONNECTIONS,
-			  (unsigned)ary_min_u64(bytes, CONNECTION_BYTES_MAX));
+	ary_slots_configure(&server->slots, options->surplus_max, costs);
 	ary_acceptor_follow(server->acceptor, &server->slots);
-	ary_budget_follow(ary_api_watchers(server->api), ARY_MEMORY_WATCHERS,
-			  WATCHER_BYTES + (has_tls ? WATCHER_TLS_BYTES : 0));
+	ary_meter_allow_lingering(options->lingering_max);
 }
 
 unsigned ary_server_connections_max(const struct ary_server *server)
 {
-	return (unsigned)ary_budget_max(&server->slots.used);
+	return (unsigned)ary_slots_max(&server->slots);
 }
 
 /* ---- Start and stop ---- */
@@ -182,13 +172,13 @@ enum ary_status ary_server_start(const struct ary_server_options *options, struc
 	ary_slots_init(&server->slots, options->connections_max);
 	server->acceptor = ary_acceptor_create(options->credentials != NULL ? -1 : listen_fd,
 					       options->loops, connections_max);
-	follow_caps(server, options);
+	follow_memory(server, options);
 	loop_options.flight = &server->flight;
 	loop_options.slots = &server->slots;
 	loop_options.acceptor = server->acceptor;
 	loop_options.connections_max = connections_max;
 	loop_options.library_version = MHD_get_version();
-	status = ary_upstream_start(&server->slots.used, &server->upstream, err);
+	status = ary_upstream_start(&server->upstream, err);
 	ary_api_set_upstream(api, server->upstream);
 	if (status == ARY_OK)
 		status = start_loops(server, &loop_options, err);
@@ -260,6 +250,7 @@ void ary_server_stop(struct ary_server *server)
 	uint64_t now_ms = ary_monotonic_ms(ary_env_posix());
 	ary_tls_terminator_stop(server->tls,
 				server->drained_ms > now_ms ? server->drained_ms - now_ms : 0);
+	ary_meter_allow_lingering(0);
 	ary_slots_release(&server->slots);
 	ary_wait_group_release(&server->flight);
 	free(server);

@@ -37,9 +37,10 @@ struct ary_server;
 
 struct ary_server_options {
 	struct ary_address listen;
-	unsigned loops;		    /* number of event loop threads; at least 1 */
-	unsigned connections_max;   /* served at once, by all loops together */
-	unsigned surplus_max;	    /* accepted beyond `connections_max`, for health probes only */
+	unsigned loops;		  /* number of event loop threads; at least 1 */
+	unsigned connections_max; /* served at once, by all loops together */
+	unsigned surplus_max; /* accepted beyond that: for probes, and the reserve (http/slots.h) */
+	unsigned lingering_max;	    /* closed sockets that may keep a descriptor (net/meter.h) */
 	uint64_t cache_bytes_max;   /* size of each loop's reply cache */
 	uint64_t header_timeout_ms; /* from accept, or the request line, to the end of the head */
 	uint64_t body_timeout_ms;   /* time limit to receive a body, or each MiB of a long one */

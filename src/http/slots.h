@@ -5,9 +5,13 @@
  * connection that has been idle for longest, if that is ARY_SLOT_IDLE_MS or more. So clients that
  * only keep their connections open cannot lock others out.
  *
- * While memory lowers the limit, clients take turns. The slots are *crowded* if more than three
- * quarters are in use. Then each response closes its connection, and idle connections are evicted
- * before a newcomer asks. This also brings the connections down to a limit that has shrunk.
+ * A waiter is a long poll, or a watch that is proxied. Waiters may have all slots of the limit. For
+ * each of the first ARY_SLOTS_RESERVE there is one more slot, so the write that they wait for gets
+ * in.
+ *
+ * Each connection is charged its memory (base/memory/clients.h). Without room, only the first few
+ * connections that do not wait get slots. The slots are *crowded* if little room is left, or the
+ * reserve is in use. Then each response closes its connection, so that clients take turns.
  *
  * An orphan is a request that still waits, perhaps for a hung disk, after its connection has ended.
  * It has no slot, but takes memory. So with as many orphans as slots, new writes are refused. With
@@ -25,9 +29,9 @@
 
 #include "base/budget.h"
 #include "env/thread.h"
-#include "net/stalled.h"
+#include "net/meter.h"
 
-enum { ARY_SLOT_IDLE_MS = 5000 };
+enum { ARY_SLOT_IDLE_MS = 5000, ARY_SLOTS_RESERVE = 32 };
 
 enum ary_slot_state {
 	ARY_SLOT_NONE,	    /* the connection is over the limit */
@@ -44,16 +48,26 @@ struct ary_slot {
 	bool is_evicted; /* guarded by the shared lock while `state` is EVICTABLE */
 	int fd;		 /* must stay open until ary_slot_orphan or ary_slot_release */
 	uint64_t idle_since_ms;
-	struct ary_tracked_socket tracked;
+	struct ary_meter meter;
+	uint32_t charged_bytes;
+	bool is_waiter;
+	bool has_replied; /* libmicrohttpd has touched all of the connection's memory */
 };
 
 TAILQ_HEAD(ary_slot_queue, ary_slot);
 
+/* What connections take, beside their socket buffers. All zero: memory limits nothing. */
+struct ary_slot_costs {
+	uint64_t connection_bytes;
+	uint64_t tls_bytes; /* more for each connection; the TLS terminator charges them */
+};
+
 /* The slots of all loops. */
 struct ary_slots {
 	struct ary_budget used;
-	/* The slots are crowded if more than this many are in use. UINT64_MAX: never. */
-	_Atomic uint64_t crowded_above;
+	struct ary_budget waiters;
+	uint64_t reserve;
+	struct ary_slot_costs costs;
 	_Atomic uint64_t orphans;
 	struct ary_mutex lock; /* guards `evictable` */
 	struct ary_slot_queue evictable;
@@ -65,19 +79,30 @@ struct ary_loop_slots {
 	struct ary_slot_queue idle;
 };
 
+/* MAX slots, without a reserve and without costs. */
 void ary_slots_init(struct ary_slots *slots, uint64_t max);
+
+/* Takes the reserve from the SURPLUS_MAX connections that are accepted beyond the limit. Without
+ * any, waiters leave an eighth of the slots. Call it before the loops start. */
+void ary_slots_configure(struct ary_slots *slots, uint64_t surplus_max,
+			 struct ary_slot_costs costs);
 
 /* Frees what SLOTS holds. No connection may have a slot. */
 void ary_slots_release(struct ary_slots *slots);
 
-/* Adapts to the maximum that `used` has now, and evicts idle connections while SLOTS are crowded.
- * Threads: any. */
+/* Whether memory limits the connections, and not only their option. */
+bool ary_slots_follow_memory(const struct ary_slots *slots);
+
+/* Returns how many connections must go to free BYTES. The first few never have to. */
+uint64_t ary_slots_count_excess(const struct ary_slots *slots, uint64_t bytes);
+
+/* Evicts idle connections while memory is short. Threads: any. */
 void ary_slots_fit_memory(struct ary_slots *slots);
 
-static inline bool ary_slots_are_crowded(const struct ary_slots *slots)
-{
-	return slots->used.used > slots->crowded_above;
-}
+bool ary_slots_are_crowded(const struct ary_slots *slots);
+
+/* Returns the limit, or how many connections fit into memory now. Threads: any. */
+uint64_t ary_slots_max(const struct ary_slots *slots);
 
 /* Returns how many connections fit into memory now, with surplus ones. UINT64_MAX: only the options
  * limit them. Threads: any. */
@@ -102,6 +127,14 @@ void ary_slot_open(struct ary_loop_slots *slots, struct ary_slot *slot, uint64_t
  * idle connection, whose socket is shut down. If neither works, `state` stays NONE. Returns false
  * if SLOT's own connection was evicted: no reply could be sent, so drop the request. */
 ARY_MUST_CHECK bool ary_slot_use(struct ary_loop_slots *slots, struct ary_slot *slot);
+
+/* Makes the request on SLOT a waiter, until it ends. HEAD_BYTES is the size of its head, and
+ * PROXY_BYTES what the proxy holds for it. False: there are too many waiters, or no memory. */
+ARY_MUST_CHECK bool ary_slot_wait(struct ary_slots *all, struct ary_slot *slot, uint64_t head_bytes,
+				  uint64_t proxy_bytes);
+
+/* Call before the response to a waiter. Returns whether its connection may stay open. */
+bool ary_slot_wake(struct ary_slots *all, struct ary_slot *slot);
 
 /* Call when the refused body of a request has ended. Returns as ary_slot_use. */
 ARY_MUST_CHECK bool ary_slot_resume(struct ary_loop_slots *slots, struct ary_slot *slot);

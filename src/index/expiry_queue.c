@@ -384,7 +384,7 @@ static void free_unused(struct ary_expiry_queue *queue)
 		ary_mutex_unlock(&queue->lock);
 		ary_arena_free_chunk(number, queue->chunks[number]);
 	}
-	if (ary_memory_cap(ARY_MEMORY_FREED) == UINT64_MAX)
+	if (!ary_memory_is_short())
 		return;
 	for (uint32_t block = block_count(queue); block / CHUNK_BLOCKS < queue->chunk_count;) {
 		uint32_t count = CHUNK_BLOCKS - block % CHUNK_BLOCKS;

@@ -33,10 +33,10 @@ void ary_json_guard_begin(void)
 	allocations_left = UINT64_MAX;
 }
 
-/* An allocation has about 100 bytes, so the tree gets a fifth of the cap, and at most 100 MiB. */
+/* An allocation has about 100 bytes, and the tree gets at most 100 MiB. */
 void ary_json_guard_limit_change(void)
 {
-	allocations_left = ary_memory_fit(ARY_MEMORY_BODIES, UINT64_C(512) << 20) / 512;
+	allocations_left = ary_memory_fit(ARY_MEMORY_JSON_TREE, UINT64_C(100) << 20) / 100;
 }
 
 void ary_json_guard_end(void)

@@ -15,21 +15,14 @@
 
 enum {
 	BUFFER_BYTES_MIN = 16 * 1024,
-	/* Buffers grow slowly with the cap, because the number of connections grows too. */
-	BUFFER_DIVISOR = 2048,
 	/* By default, the kernel offers a window of this size before a connection is accepted. */
 	FIRST_WINDOW_BYTES = 64 * 1024,
-	/* One receive buffer takes at most this fraction of the cap. */
-	RECEIVE_DIVISOR = 16,
+	/* A distant client gets a receive buffer for a bandwidth of so many caps a second. */
+	CAPS_PER_SECOND = 16,
 	/* Many hosts grant a process no more than 416 KiB (net.core.rmem_max). A link that may have
 	 * much more is left to the kernel. */
 	RECEIVE_BYTES_MAX = 1024 * 1024,
 };
-
-static uint64_t cap_bytes(void)
-{
-	return ary_memory_default_cap(ARY_MEMORY_CONNECTIONS);
-}
 
 /* Returns false if the kernel lacks the option. The connection works without it. */
 static bool set_option(int fd, int level, int name, size_t bytes)
@@ -41,20 +34,19 @@ static bool set_option(int fd, int level, int name, size_t bytes)
 
 size_t ary_buffers_fit(size_t wanted_bytes)
 {
-	uint64_t units = ary_max_u64(cap_bytes() / BUFFER_DIVISOR / BUFFER_BYTES_MIN, 1);
+	uint64_t units = ary_memory_cap(ARY_MEMORY_SOCKET_SEND) / BUFFER_BYTES_MIN;
 
 	return (size_t)ary_min_u64(wanted_bytes, units * BUFFER_BYTES_MIN);
 }
 
-/* The bandwidth is the cap a second. */
 size_t ary_buffers_receive_bytes(uint32_t rtt_us)
 {
-	uint64_t cap = cap_bytes();
+	uint64_t cap = ary_memory_cap(ARY_MEMORY_SOCKET_RECEIVE);
 
 	if (cap == UINT64_MAX)
 		return 0;
 	uint64_t bytes = FIRST_WINDOW_BYTES +
-			 ary_min_u64(cap / 1000000 * rtt_us, cap / RECEIVE_DIVISOR);
+			 ary_min_u64(cap * CAPS_PER_SECOND / 1000000 * rtt_us, cap);
 	return bytes <= RECEIVE_BYTES_MAX ? (size_t)bytes : 0;
 }
 
@@ -62,7 +54,7 @@ size_t ary_buffers_receive_bytes(uint32_t rtt_us)
  * distant client could never get a large window. */
 void ary_buffers_bound_listener(int listen_fd)
 {
-	if (cap_bytes() == UINT64_MAX || !set_option(listen_fd, SOL_SOCKET, SO_BUF_LOCK, 0))
+	if (!ary_memory_is_short() || !set_option(listen_fd, SOL_SOCKET, SO_BUF_LOCK, 0))
 		return;
 	set_option(listen_fd, SOL_SOCKET, SO_RCVBUF, ary_buffers_fit(FIRST_WINDOW_BYTES / 2));
 	set_option(listen_fd, SOL_SOCKET, SO_BUF_LOCK, 0);
@@ -81,7 +73,7 @@ static size_t shrunk_bytes(int fd)
 
 void ary_buffers_bound_tcp(int fd)
 {
-	if (cap_bytes() == UINT64_MAX)
+	if (!ary_memory_is_short())
 		return;
 	set_option(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, ary_buffers_fit(INT32_MAX));
 	size_t bytes = ary_buffers_receive_bytes(ary_net_tcp_info(fd).tcpi_rtt);
@@ -93,14 +85,29 @@ void ary_buffers_bound_tcp(int fd)
 	set_option(fd, IPPROTO_TCP, TCP_WINDOW_CLAMP, bytes);
 }
 
+/* A small receive buffer is left alone, because it would no longer grow for a distant client. */
+void ary_buffers_restrain(int fd)
+{
+	int received = 0;
+	socklen_t size = sizeof(received);
+
+	if (!set_option(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, ARY_BUFFERS_RESTRAINED_BYTES)) {
+		set_option(fd, SOL_SOCKET, SO_SNDBUF, ARY_BUFFERS_RESTRAINED_BYTES / 2);
+		return;
+	}
+	(void)getsockopt(fd, SOL_SOCKET, SO_RCVBUF, &received, &size);
+	if (received > 2 * ARY_BUFFERS_RESTRAINED_BYTES)
+		set_option(fd, SOL_SOCKET, SO_RCVBUF, ARY_BUFFERS_RESTRAINED_BYTES);
+}
+
 void ary_buffers_bound_pair(int fd)
 {
-	if (cap_bytes() != UINT64_MAX)
+	if (ary_memory_is_short())
 		set_option(fd, SOL_SOCKET, SO_SNDBUF, ary_buffers_fit(INT32_MAX) / 2);
 }
 
 bool ary_buffers_widen_pair(int fd)
 {
-	return cap_bytes() != UINT64_MAX &&
+	return ary_memory_is_short() &&
 	       set_option(fd, SOL_SOCKET, SO_SNDBUF, ARY_BUFFERS_WIDE_BYTES / 2);
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Bounds the kernel's socket buffers while memory is short. A cgroup is charged for the buffers of
  * socket pairs, and with cgroup v2 also for those of TCP. Left alone, the kernel gives a stalled
- * client several MiB. While memory is ample, these functions change nothing.
+ * client several MiB. While memory is ample, only ary_buffers_restrain changes anything.
  *
  * Measured KiB for each client on loopback, as heap + kernel + TCP buffers, without the bodies.
  * The sources are RssAnon, a cgroup's memory.kmem.usage_in_bytes, and `ss -m`.
@@ -17,7 +17,7 @@
  *
  * Threads: any.
  * Limits: a socket keeps its bounds when the cap changes. Bytes that are sent but unacknowledged
- * have no bound, so that a download fills a distant link. stalled.h bounds the sum of all
+ * have no bound, so that a download fills a distant link. meter.h bounds the sum of all
  * sockets. */
 #ifndef ARY_NET_BUFFERS_H
 #define ARY_NET_BUFFERS_H
@@ -26,7 +26,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum { ARY_BUFFERS_WIDE_BYTES = 256 * 1024 };
+enum { ARY_BUFFERS_WIDE_BYTES = 256 * 1024, ARY_BUFFERS_RESTRAINED_BYTES = 128 * 1024 };
 
 /* Returns the size for one buffer of one connection: WANTED_BYTES, or less while memory is short.
  * It is never lowered below 16 KiB, which is one TLS record. */
@@ -42,6 +42,10 @@ void ary_buffers_bound_listener(int listen_fd);
 
 /* Bounds the unsent and the unread bytes of FD, a connected TCP socket. */
 void ary_buffers_bound_tcp(int fd);
+
+/* Bounds FD, a TCP socket or one end of a pair that was opened while memory was ample, to about
+ * ARY_BUFFERS_RESTRAINED_BYTES. */
+void ary_buffers_restrain(int fd);
 
 /* Bounds the bytes that FD, one end of a socket pair, has sent and the other end has not read. If
  * there are more already, FD takes nothing until they fit. */

@@ -54,7 +54,7 @@ void ary_poller_release(struct ary_poller *poller)
 bool ary_poller_add(struct ary_poller *poller, int fd, void *context)
 {
 	struct epoll_event event = {
-		.events = EPOLLOUT | EPOLLRDHUP | EPOLLET,
+		.events = EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET,
 		.data.ptr = context,
 	};
 

@@ -3,7 +3,7 @@
  * thread, and for a timeout.
  *
  * ary_poller_add is edge-triggered, for sockets that are only written to. A socket that is full or
- * half-closed costs nothing until its next event. Incoming data is not reported.
+ * half-closed costs nothing until its next event. Incoming data is reported as it arrives.
  * ary_poller_want is level-triggered, with the events chosen for each socket.
  * Threads: one, except for ary_wake_signal. */
 #ifndef ARY_NET_POLLER_H

@@ -321,7 +321,7 @@ void ary_store_stats(struct ary_store *store, struct ary_stats *out)
 			       ary_expiry_queue_memory_bytes(queue),
 		.memory_limit_bytes = ary_memory_limit(),
 		.memory_keys_bytes = atomic_load(&store->key_memory.bytes),
-		.memory_keys_bytes_max = ary_memory_limit() > 0 ? store->key_memory.bytes_max : 0,
+		.memory_keys_bytes_max = ary_key_memory_max(store),
 		.reads = atomic_load(&store->counters.reads),
 		.cold_reads = ary_read_pool_submitted(&store->read_pool),
 		.sets = atomic_load(&store->counters.sets),

@@ -29,6 +29,8 @@ tests:
       - {series: 'aryavarth_cluster_clock_ahead_seconds{instance="well", member="a"}', values: '0.5x60'}
       - {series: 'aryavarth_history_early_drops_total{instance="cramped"}', values: '0x20 1x40'}
       - {series: 'aryavarth_history_early_drops_total{instance="well"}', values: '3x60'}
+      - {series: 'aryavarth_memory_refusals_total{instance="tight", kind="watcher"}', values: '0x45 1x15'}
+      - {series: 'aryavarth_memory_refusals_total{instance="well", kind="watcher"}', values: '0x20 9x40'}
       - {series: 'aryavarth_memory_keys_bytes{instance="crowded"}', values: '80x60'}
       - {series: 'aryavarth_memory_keys_bytes_max{instance="crowded"}', values: '100x60'}
       - {series: 'aryavarth_cache_bytes{instance="crowded"}', values: '0x60'}
@@ -48,6 +50,7 @@ tests:
           - {labels: '{alertname="AryavarthDown", instance="down"}', value: 1}
           - {labels: '{alertname="AryavarthNotReady", instance="starting"}', value: 1}
           - {labels: '{alertname="AryavarthMemoryFillsUp", instance="crowded"}', value: 1}
+          - {labels: '{alertname="AryavarthMemoryRefusals", instance="tight"}', value: 1}
           - {labels: '{alertname="AryavarthErrors", instance="failing"}', value: 1}
           - {labels: '{alertname="AryavarthSlowSyncs", instance="slow"}', value: 1}
           - {labels: '{alertname="AryavarthNoLeader", instance="alone"}', value: 1}

@@ -19,6 +19,9 @@
 #include "api/rate/shed.h"
 #include "env/rusage.h"
 #include "store/placement/placement.h"
+#include "base/memory/clients.h"
+#include "base/memory/shortage.h"
+#include "api/changes/feed.h"
 
 #define TYPE_METRICS "text/plain; version=0.0.4; charset=utf-8"
 
@@ -244,10 +247,22 @@ static void add_request_stats(struct report *report, struct ary_api *api)
 	add(report, "aryavarth_watchers", "gauge", "Clients that read the change feed.",
 	    ary_budget_used(&api->watchers));
 	add(report, "aryavarth_connections_max", "gauge",
-	    "The limit of connections that is in force.", api->connections_max);
+	    "The limit of connections, or how many fit into memory now.", api->connections_max);
 	add(report, "aryavarth_watchers_max", "gauge",
-	    "The limit of watchers that is in force, without the reserves.",
-	    ary_budget_max(&api->watchers));
+	    "The limit of watchers, or how many fit into memory now.",
+	    ary_changes_watchers_max(api));
+}
+
+static void add_memory(struct report *report)
+{
+	add(report, "aryavarth_memory_clients_bytes", "gauge",
+	    "Memory of connections and watchers, with their socket buffers.", ary_clients_bytes());
+	begin(report, "aryavarth_memory_refusals_total", "counter",
+	      "Refused for lack of memory: a connection, waiter, watcher, request or key. "
+	      "eviction: a client was disconnected.");
+	for (enum ary_shortage kind = 0; kind < ARY_SHORTAGE_KINDS; kind++)
+		PUT(report, "aryavarth_memory_refusals_total{kind=\"%s\"} %" PRIu64 "\n",
+		    ary_shortage_name(kind), ary_shortage_count(kind));
 }
 
 static void add_rate(struct report *report, struct ary_rate *rate)
@@ -396,6 +411,7 @@ enum ary_step ary_metrics_get(struct ary_api *api, struct ary_call *call)
 	if (api->cluster != NULL)
 		add_cluster(&report, api->cluster);
 	add_request_stats(&report, api);
+	add_memory(&report);
 	add_rate(&report, api->rate);
 	add_issuers(&report, api);
 	if (api->failover != NULL)

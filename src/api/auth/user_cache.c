@@ -142,7 +142,7 @@ static void make_room(struct ary_user_cache *cache, size_t bytes)
 
 void ary_user_cache_fit_memory(struct ary_user_cache *cache)
 {
-	uint64_t bytes = ary_min_u64(ARY_USER_CACHE_BYTES, ary_memory_cap(ARY_MEMORY_JWTS) / 4 * 3);
+	uint64_t bytes = ary_memory_fit(ARY_MEMORY_JWTS, ARY_USER_CACHE_BYTES);
 	size_t count = SETS_MAX;
 
 	while (count > 1 && count * WAYS * GRANT_BYTES_MIN > bytes)

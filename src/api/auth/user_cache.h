@@ -9,7 +9,7 @@
  * Only verified tokens are added, so forged ones evict nothing. An evicted grant stays valid for
  * the requests that hold it.
  * Limits: ARY_USER_CACHE_SLOTS grants, of ARY_USER_CACHE_BYTES together. While memory is short,
- * the cache has three quarters of the cap ARY_MEMORY_JWTS.
+ * the cache has the cap ARY_MEMORY_JWTS.
  * Threads: one at a time. */
 #ifndef ARY_API_AUTH_USER_CACHE_H
 #define ARY_API_AUTH_USER_CACHE_H

@@ -323,7 +323,7 @@ static enum ary_step prepare(struct ary_call *call)
 
 	/* The commit thread makes no claim for its lines (base/memory/pressure.h). Only control
 	 * characters make them that long. */
-	if (batch->commit_bytes > ary_memory_cap(ARY_MEMORY_BODIES))
+	if (batch->commit_bytes > ary_memory_cap(ARY_MEMORY_TRANSACTION))
 		return ary_problem_respond(
 			call, ARY_PROBLEM_TOO_MANY_BYTES,
 			"the changes take %" PRIu64

@@ -15,9 +15,21 @@
 #include "store/feed/store_id.h"
 #include "store/placement/placement.h"
 #include "store/timeline/timeline.h"
+#include "base/memory/clients.h"
+#include "base/memory/memory.h"
+#include "base/memory/shortage.h"
+#include "net/meter.h"
+#include "net/tls/terminator.h"
 
 #define TYPE_LINES "application/x-ndjson"
 #define TYPE_EVENTS "text/event-stream"
+
+enum {
+	/* A watcher that is synced or blocked, with its socket in the kernel. */
+	WATCHER_BYTES = 2304,
+	/* So many watchers are admitted, whatever other clients take. */
+	WATCHERS_MIN = 32,
+};
 
 static bool wants_events(const struct ary_call *call)
 {
@@ -198,17 +210,50 @@ static enum ary_step check_store(struct ary_call *call)
 				   "%s", err.text);
 }
 
-/* The limit of watchers for CALL. While memory lowers it, watchers must not lock out a backup. So
- * there is one reserve for requests that do not wait, and one for callers without a JWT. */
-static uint64_t watchers_max(const struct ary_api *api, const struct ary_call *call)
+uint64_t ary_changes_watcher_bytes(const struct ary_changes *changes)
 {
-	uint64_t max = ary_budget_max(&api->watchers);
+	const struct ary_grant *grant = changes->grant;
 
+	return WATCHER_BYTES + changes->prefix.size +
+	       (grant != NULL && grant->is_user ? ary_grant_bytes(grant) : 0);
+}
+
+uint64_t ary_changes_watchers_max(const struct ary_api *api)
+{
+	uint64_t each = WATCHER_BYTES + (api->options.is_encrypted ? ARY_TLS_SESSION_BYTES : 0);
+	uint64_t room = ary_less_u64(ary_clients_room(), ARY_BUDGETS_RESERVE_BYTES);
+
+	if (ary_memory_has_option(ARY_MEMORY_OPTION_WATCHERS))
+		return api->watchers.max;
+	return ary_min_u64(ary_max_u64(ary_budget_used(&api->watchers) + room / each, WATCHERS_MIN),
+			   api->watchers.max);
+}
+
+/* Whether there is memory for the watcher of CALL. Other clients must not lock out a backup. So a
+ * request that does not wait may use the reserve, and as much again. */
+static bool has_memory(const struct ary_api *api, const struct ary_call *call)
+{
+	if (ary_budget_used(&api->watchers) < WATCHERS_MIN ||
+	    ary_memory_has_option(ARY_MEMORY_OPTION_WATCHERS))
+		return true;
 	if (!call->changes.follows && call->changes.wait_ms == 0)
-		max += ARY_CHANGES_RESERVE;
-	if (call->grant == NULL || !call->grant->is_user)
-		max += ARY_CHANGES_RESERVE;
-	return ary_min_u64(max, api->watchers.max);
+		return ary_clients_excess() <= ARY_BUDGETS_RESERVE_BYTES;
+	return ary_meter_admits_waiter(ary_changes_watcher_bytes(&call->changes));
+}
+
+static enum ary_step take_slot(struct ary_api *api, struct ary_call *call)
+{
+	if (!has_memory(api, call)) {
+		ary_shortage_note(ARY_SHORTAGE_WATCHER);
+		return ary_problem_respond(call, ARY_PROBLEM_TOO_MANY_WATCHERS,
+					   "%llu clients read the change feed, and memory is short",
+					   (unsigned long long)ary_budget_used(&api->watchers));
+	}
+	if (ary_budget_take(&api->watchers, 1))
+		return ARY_STEP_GO_ON;
+	return ary_problem_respond(call, ARY_PROBLEM_TOO_MANY_WATCHERS,
+				   "%llu clients read the change feed, which is the limit",
+				   (unsigned long long)api->watchers.max);
 }
 
 enum ary_step ary_changes_get(struct ary_api *api, struct ary_call *call)
@@ -239,12 +284,9 @@ enum ary_step ary_changes_get(struct ary_api *api, struct ary_call *call)
 	if (changes->follows && ary_api_phase(api) == ARY_PHASE_DRAINING)
 		return ary_problem_respond(call, ARY_PROBLEM_SHUTTING_DOWN,
 					   "the server accepts no new watchers");
-	uint64_t max = watchers_max(api, call);
-	if (!ary_budget_take_within(&api->watchers, 1, max))
-		return ary_problem_respond(call, ARY_PROBLEM_TOO_MANY_WATCHERS,
-					   "%llu clients read the change feed, which is the limit",
-					   (unsigned long long)max);
 	changes->grant = call->grant;
+	if (take_slot(api, call) != ARY_STEP_GO_ON)
+		return ARY_STEP_RESPOND;
 	compose_head(call);
 	return ARY_STEP_HIJACK;
 }

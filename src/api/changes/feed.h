@@ -23,8 +23,11 @@
  * that event has no data. */
 #define ARY_CHANGES_RETRY "retry: 2000\n"
 
-/* The watchers in each of the two reserves beyond a limit that memory has lowered. */
-enum { ARY_CHANGES_RESERVE = 4 };
+/* The memory of a watcher of CHANGES, without its socket's buffers and its TLS session. */
+uint64_t ary_changes_watcher_bytes(const struct ary_changes *changes);
+
+/* The limit of watchers, or how many fit into memory now. */
+uint64_t ary_changes_watchers_max(const struct ary_api *api);
 
 /* Replaces the 503 or 429 of CALL by an empty event stream, if CALL asks for Server-Sent Events.
  * A browser's EventSource reconnects after an empty stream, but not after an error. */

@@ -213,7 +213,7 @@ static enum ary_step begin(struct ary_api *api, struct ary_call *call, struct ar
 }
 
 /* Opens an importer for the request body of CALL. Also charges the importer's fixed memory to the
- * budget for long bodies, which is only half of the whole budget. So many idle imports cannot use
+ * budget for long bodies, which is only a part of the whole budget. So many idle imports cannot use
  * up the memory that other requests need. */
 static enum ary_step begin_body(struct ary_api *api, struct ary_call *call)
 {
@@ -229,7 +229,7 @@ static enum ary_step begin_body(struct ary_api *api, struct ary_call *call)
 	if (!ary_budget_take(ary_api_long_body_bytes(api), job->base_bytes))
 		return ary_problem_respond(
 			call, ARY_PROBLEM_TOO_MANY_BYTES,
-			"large request bodies already use their half of --flight-bytes-max");
+			"large request bodies already use their part of --flight-bytes-max");
 	job->long_bodies = ary_api_long_body_bytes(api);
 	(void)count_memory(job);
 	job->can_proxy = ary_placements_exist(ary_api_store(api));

@@ -7,6 +7,7 @@
 #include "api/message/problem.h"
 #include "api/rate/shed.h"
 #include "store/core/listed.h"
+#include "base/memory/shortage.h"
 
 enum ary_status ary_cold_read_get(struct ary_store *store, struct ary_call *call,
 				  struct ary_bytes key, struct ary_value *out,
@@ -61,8 +62,11 @@ static void run(void *context)
 			call, ary_fail(&err, ARY_BUSY, "the client has disconnected"), &err);
 	else if (!ary_shed_applies(call) || ary_shed_check_cold(api, call) == ARY_STEP_GO_ON)
 		(void)cold->resume(api, call);
-	if (cold->charge.was_refused && call->response.status == 503 && ary_shed_applies(call))
-		ary_shed_note(api, "memory");
+	if (cold->charge.was_refused && call->response.status == 503) {
+		ary_shortage_note(ARY_SHORTAGE_REQUEST);
+		if (ary_shed_applies(call))
+			ary_shed_note(api, "memory");
+	}
 	call->wake(call);
 }
 

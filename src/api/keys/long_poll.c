@@ -47,6 +47,7 @@ enum ary_step ary_long_poll_get(struct ary_api *api, struct ary_call *call)
 	if (!waits || !is_unchanged(call))
 		return ARY_STEP_RESPOND;
 	ary_response_release(&call->response);
+	call->is_waiter = true;
 	return ARY_STEP_PARK;
 }
 

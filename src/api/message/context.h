@@ -44,12 +44,13 @@ struct ary_api {
 	struct ary_budget flight_bytes;
 	struct ary_budget long_body_bytes; /* memory for bodies longer than one chunk */
 	struct ary_budget delete_bytes;	   /* see ary_api_delete_bytes */
-	_Atomic uint64_t connections_max;  /* the limit in force, for the metrics */
-	struct ary_budget watchers;	   /* slots for change feed connections */
-	struct ary_rate *rate;		   /* owned; see api/rate/rate.h */
-	struct ary_shed *shed;		   /* owned; see api/rate/shed.h */
-	struct ary_refusals *refusals;	   /* owned; see api/auth/refusals.h */
-	struct ary_failover *failover;	   /* owned; see api/proxy/failover.h */
+	_Atomic uint64_t connections;	   /* see ary_api_set_connections */
+	_Atomic uint64_t connections_max;
+	struct ary_budget watchers;    /* slots for change feed connections */
+	struct ary_rate *rate;	       /* owned; see api/rate/rate.h */
+	struct ary_shed *shed;	       /* owned; see api/rate/shed.h */
+	struct ary_refusals *refusals; /* owned; see api/auth/refusals.h */
+	struct ary_failover *failover; /* owned; see api/proxy/failover.h */
 	struct ary_upstream *upstream; /* HTTP client for other shards; borrowed from `failover` */
 	_Atomic uint64_t
 		last_stamp; /* timestamp of the last generated key; see api/keys/create.c */

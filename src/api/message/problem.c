@@ -17,6 +17,7 @@
 #include "base/check.h"
 #include "base/diag.h"
 #include "base/number.h"
+#include "base/memory/shortage.h"
 
 /* Adds KEY to the problem *ROOT. Uses base64 (`key_b64`) if KEY is not UTF-8, which JSON requires,
  * or contains U+0000, at which many JSON parsers truncate a string. */
@@ -77,6 +78,9 @@ static json_t *make(struct ary_call *call, const struct ary_problem *problem, co
 /* Responds to CALL with PROBLEM. ROOT is the JSON body; this takes ownership of it. */
 static void respond(struct ary_call *call, const struct ary_problem *problem, json_t *root)
 {
+	if (problem == ary_problem(ARY_PROBLEM_TOO_MANY_BYTES) ||
+	    problem == ary_problem(ARY_PROBLEM_OUT_OF_MEMORY))
+		ary_shortage_note(ARY_SHORTAGE_REQUEST);
 	ary_respond_json(&call->response, problem->status, "application/problem+json", root);
 	ary_response_constant(&call->response, "Cache-Control", "no-store");
 	if (problem->retry_after_seconds > 0)

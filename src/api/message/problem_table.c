@@ -380,17 +380,19 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 	[ARY_PROBLEM_TOO_MANY_BYTES] = {
 		"too-many-bytes", 503, 1, "Too many bytes in flight",
 		"Requests and responses in progress use all of --flight-bytes-max, or all that the "
-		"memory limit leaves of it. Bodies longer than 1 MiB can use half of it.",
+		"memory limit leaves of it. Bodies longer than 1 MiB can use only a part of it.",
 		RETRY},
 	[ARY_PROBLEM_TOO_MANY_CONNECTIONS] = {
 		"too-many-connections", 503, 1, "Too many connections",
 		"The number of connections has reached --connections-max, or what the memory "
-		"limit allows. Beyond that, only health probes are answered. Writes are also "
+		"limit allows. Beyond that, only health probes are answered. A long poll "
+		"is refused sooner, to leave room for writes. Writes are also "
 		"refused while as many writes still wait whose clients have left.",
 		RETRY},
 	[ARY_PROBLEM_TOO_MANY_WATCHERS] = {
 		"too-many-watchers", 503, 5, "Too many watchers",
-		"The number of clients that watch or wait for changes has reached its limit.",
+		"The number of clients that watch or wait for changes has reached --watchers-max, "
+		"or what the memory limit allows.",
 		RETRY},
 	[ARY_PROBLEM_READ_ONLY] = {
 		"read-only", 503, 60, "Read-only",
@@ -410,8 +412,9 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 		"Delete keys and send POST /compact, or free space on the disk."},
 	[ARY_PROBLEM_MEMORY_FULL] = {
 		"memory-full", 507, 0, "No memory for new keys",
-		"The keys fill the server's memory. Reads, overwrites and deletes still work.",
-		"Delete keys, move some to another shard, or raise the memory limit and restart."},
+		"The keys fill the server's memory, or what other programs leave of it. Reads, "
+		"overwrites and deletes still work.",
+		"Delete keys, move some to another shard, or raise the memory limit."},
 };
 /* clang-format on */
 

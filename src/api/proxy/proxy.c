@@ -242,6 +242,8 @@ static enum ary_step begin(struct ary_api *api, struct ary_call *call)
 		outgoing->body_bytes = call->body.size;
 	/* Only a plain read may outlive its connection: all others look at the client's socket. */
 	call->is_brief = ary_upstream_is_read(outgoing) && !outgoing->is_endless;
+	call->is_waiter = ary_proxy_is_read(call) &&
+			  (outgoing->client_fd > 0 || call->changes.follows);
 	return begin_chunk(api, call);
 }
 

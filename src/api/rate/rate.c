@@ -14,6 +14,7 @@
 #include "store/core/upload.h"
 #include "store/import/importer.h"
 #include "store/update/update.h"
+#include "base/memory/memory.h"
 
 enum {
 	REQUESTS_PER_STREAM = 16, /* a user may have so many open requests for each stream */
@@ -180,8 +181,16 @@ static uint64_t share_bytes(const struct ary_call *call)
 {
 	const struct ary_rate_usage *usage = &call->usage;
 
-	return usage->streams_max > 0 ? ary_budget_max(&usage->api->flight_bytes) / FLIGHT_SHARES
-				      : 0;
+	return usage->streams_max > 0
+		       ? ary_memory_fit(ARY_MEMORY_USER_BODIES,
+					usage->api->options.flight_bytes_max / FLIGHT_SHARES)
+		       : 0;
+}
+
+static uint64_t users_bytes_max(const struct ary_api *api)
+{
+	return ary_memory_fit(ARY_MEMORY_USERS_BODIES,
+			      api->options.flight_bytes_max / FLIGHT_SHARES * USERS_SHARES);
 }
 
 /* This decides a user's longest line, so it does not shrink with the memory. */
@@ -209,13 +218,13 @@ enum ary_step ary_rate_check_bytes(struct ary_call *call)
 	if (atomic_load(&call->usage.subject->bytes) >= share)
 		return refuse(call, ARY_RATE_BYTES, share, 0);
 	rate = call->usage.api->rate;
-	if (atomic_load(&rate->bytes) < USERS_SHARES * share)
+	if (atomic_load(&rate->bytes) < users_bytes_max(call->usage.api))
 		return ARY_STEP_GO_ON;
 	atomic_fetch_add(&rate->refusals[ARY_RATE_BYTES], 1);
 	return ary_problem_respond(call, ARY_PROBLEM_TOO_MANY_BYTES,
 				   "the %" PRIu64
 				   " bytes for large bodies and responses of all users are in use",
-				   USERS_SHARES * share);
+				   users_bytes_max(call->usage.api));
 }
 
 bool ary_rate_resize_import(struct ary_call *call, uint64_t before, uint64_t bytes)
@@ -227,7 +236,7 @@ bool ary_rate_resize_import(struct ary_call *call, uint64_t before, uint64_t byt
 	resize(usage, before, bytes);
 	return bytes < before ||
 	       (atomic_load(&usage->subject->bytes) <= ary_rate_import_bytes_max(call) &&
-		atomic_load(&usage->api->rate->bytes) - bytes < USERS_SHARES * share_bytes(call));
+		atomic_load(&usage->api->rate->bytes) - bytes < users_bytes_max(usage->api));
 }
 
 enum ary_step ary_rate_take_bytes(struct ary_call *call, uint64_t bytes)
@@ -287,6 +296,18 @@ static uint64_t write_bytes(struct ary_api *api, const struct ary_call *call)
 					 : bytes;
 }
 
+/* Returns how many requests a user with STREAMS_MAX may have open. Once three quarters of the
+ * connections are in use, one user has no more than a quarter, and leaves the rest to others. */
+static uint64_t open_requests_max(const struct ary_api *api, uint64_t streams_max)
+{
+	uint64_t max = streams_max * REQUESTS_PER_STREAM;
+	uint64_t connections_max = api->connections_max;
+
+	if (api->connections <= connections_max - connections_max / 4)
+		return max;
+	return ary_min_u64(max, ary_max_u64(connections_max / 4, 2 * streams_max));
+}
+
 /* Counts CALL as an open request of the subject of GRANT. */
 static enum ary_step enter(struct ary_api *api, struct ary_call *call,
 			   const struct ary_grant *grant)
@@ -299,7 +320,7 @@ static enum ary_step enter(struct ary_api *api, struct ary_call *call,
 	if (usage->subject == NULL)
 		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
 	usage->streams_max = grant->is_user ? api->options.user_streams : 0;
-	requests_max = usage->streams_max * REQUESTS_PER_STREAM;
+	requests_max = open_requests_max(api, usage->streams_max);
 	usage->is_excess = requests_max > 0 &&
 			   atomic_load(&usage->subject->requests) > requests_max;
 	return usage->is_excess ? refuse(call, ARY_RATE_REQUESTS, requests_max, 0) : ARY_STEP_GO_ON;

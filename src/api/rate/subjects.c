@@ -107,7 +107,7 @@ static void merge_groups_locked(struct ary_subjects *subjects) ARY_REQUIRES(&sub
 
 void ary_subjects_fit_memory(struct ary_subjects *subjects)
 {
-	uint64_t groups = ary_memory_cap(ARY_MEMORY_JWTS) / 4 / SUBJECT_BYTES /
+	uint64_t groups = ary_memory_cap(ARY_MEMORY_SUBJECTS) / SUBJECT_BYTES /
 			  ARY_SUBJECTS_IDLE_MAX;
 	size_t chains = 1;
 

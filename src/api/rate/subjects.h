@@ -11,8 +11,8 @@
  * a group of chains shares these idle subjects.
  *
  * Threads: any.
- * Limits: about 65,000 subjects, beside those with open requests. They have a quarter of the cap
- * ARY_MEMORY_JWTS. */
+ * Limits: about 65,000 subjects, beside those with open requests. They have the cap
+ * ARY_MEMORY_SUBJECTS. */
 #ifndef ARY_API_RATE_SUBJECTS_H
 #define ARY_API_RATE_SUBJECTS_H
 

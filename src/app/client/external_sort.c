@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/memory/memory.h"
 #include "base/number.h"
+#include "base/memory/memory.h"
 
 enum { WINDOW_BYTES = 2048 };
 
@@ -98,7 +98,7 @@ enum ary_status ary_external_sort_add(struct ary_external_sort *sort, struct ary
 {
 	/* qsort_r copies the offsets. */
 	bool is_full = sort->records.size + 2 * sort->offsets.size >
-		       ary_memory_cap(ARY_MEMORY_JOBS);
+		       ary_memory_fit(ARY_MEMORY_EXPORT_SORT, ARY_EXTERNAL_SORT_BYTES);
 	enum ary_status status = is_full ? write_run(sort, err) : ARY_OK;
 	size_t offset = sort->records.size;
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* External merge sort of keys, each with a value of a fixed size. A later value of a key replaces
- * an earlier one. Keys that exceed the memory of jobs (base/memory/memory.h) go to a temporary file
- * in sorted runs, which are merged at the end.
+ * an earlier one. Keys that exceed ARY_EXTERNAL_SORT_BYTES, or a lower cap (base/memory/memory.h),
+ * go to a temporary file in sorted runs, which are merged at the end.
  *
  * Threads: one.
  * Limits: the merge takes 2 KiB and one key for each run. */
@@ -9,6 +9,9 @@
 #define ARY_APP_CLIENT_EXTERNAL_SORT_H
 
 #include "app/client/temp_file.h"
+
+/* Fixed, because a command may share its container with a server, as with `docker exec`. */
+enum { ARY_EXTERNAL_SORT_BYTES = 16 * 1024 * 1024 };
 
 struct ary_external_sort {
 	size_t value_bytes; /* set by the caller, who zeroes all other fields */

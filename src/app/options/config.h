@@ -138,6 +138,7 @@ struct ary_config {
 	bool help;
 	/* the command can use a server or a directory, and this time uses `server`, not `dir` */
 	bool on_server;
+	bool follows_memory; /* --memory-bytes is auto; set by ary_resources_apply */
 	/* from --token-file or ARYAVARTH_TOKEN; owned; NULL: none, or the command uses no server */
 	char *token;
 	const char **arguments; /* the words that are not options; the array is owned, the

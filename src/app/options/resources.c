@@ -12,16 +12,16 @@
 /* A smaller limit has no room for huge pages that are mostly unused. */
 static const uint64_t HUGE_PAGES_LIMIT_BYTES_MIN = ARY_GIB;
 
-/* An explicit option wins over the cap of its use. */
-static unsigned uncapped_uses(const struct ary_config *config)
+/* An explicit option wins over the caps that it stands for. */
+static unsigned explicit_options(const struct ary_config *config)
 {
 	const bool *is_set = config->is_set;
 
-	return (unsigned)is_set[ARY_OPTION_flight_bytes_max] << ARY_MEMORY_BODIES |
-	       (unsigned)is_set[ARY_OPTION_queue_bytes_max] << ARY_MEMORY_QUEUE |
-	       (unsigned)is_set[ARY_OPTION_connections_max] << ARY_MEMORY_CONNECTIONS |
-	       (unsigned)is_set[ARY_OPTION_watchers_max] << ARY_MEMORY_WATCHERS |
-	       (unsigned)is_set[ARY_OPTION_hot_bytes] << ARY_MEMORY_HOT;
+	return (is_set[ARY_OPTION_flight_bytes_max] ? ARY_MEMORY_OPTION_FLIGHT : 0U) |
+	       (is_set[ARY_OPTION_queue_bytes_max] ? ARY_MEMORY_OPTION_QUEUE : 0U) |
+	       (is_set[ARY_OPTION_connections_max] ? ARY_MEMORY_OPTION_CONNECTIONS : 0U) |
+	       (is_set[ARY_OPTION_watchers_max] ? ARY_MEMORY_OPTION_WATCHERS : 0U) |
+	       (is_set[ARY_OPTION_hot_bytes] ? ARY_MEMORY_OPTION_HOT : 0U);
 }
 
 static void log_choice(const struct ary_config *config, const struct ary_cgroup_limits *found)
@@ -40,7 +40,7 @@ static void log_choice(const struct ary_config *config, const struct ary_cgroup_
 		 limit, found->cpus, found->is_confined ? "cgroup" : "host", found->memory_bytes,
 		 found->swap_bytes, ary_budgets_keys_bytes(limit),
 		 ary_memory_fit(ARY_MEMORY_BODIES, config->flight_bytes_max),
-		 ary_memory_fit(ARY_MEMORY_QUEUE, config->queue_bytes_max));
+		 config->queue_bytes_max);
 }
 
 static bool opens_store(uint64_t command, const struct ary_config *config)
@@ -58,11 +58,12 @@ void ary_resources_apply(uint64_t command, struct ary_config *config)
 	if (opens_store(command, config))
 		found = ary_cgroup_read_limits("");
 	found.cpus = ary_min_u64(found.cpus, ary_thread_cpu_count());
-	if (config->memory_bytes == UINT64_MAX)
+	config->follows_memory = config->memory_bytes == UINT64_MAX;
+	if (config->follows_memory)
 		config->memory_bytes = found.memory_bytes;
 	if (config->threads == 0)
 		config->threads = ary_budgets_loops(config->memory_bytes, (unsigned)found.cpus);
-	ary_memory_set_limit(config->memory_bytes, uncapped_uses(config));
+	ary_memory_set_limit(config->memory_bytes, explicit_options(config));
 	ary_pages_set_arenas(ary_budgets_arenas(config->memory_bytes, (unsigned)found.cpus));
 	ary_pages_retain_freed(ary_memory_cap(ARY_MEMORY_FREED));
 	/* The program that `run` executes would inherit this setting. */
@@ -72,4 +73,12 @@ void ary_resources_apply(uint64_t command, struct ary_config *config)
 	if (config->memory_bytes > 0)
 		ary_pressure_set_system(ary_resident_open());
 	log_choice(config, &found);
+}
+
+void ary_resources_change_limit(uint64_t limit_bytes)
+{
+	ary_memory_change_limit(limit_bytes);
+	ary_pages_retain_freed(ary_memory_cap(ARY_MEMORY_FREED));
+	if (limit_bytes < HUGE_PAGES_LIMIT_BYTES_MIN)
+		ary_pages_forbid_huge();
 }

@@ -11,4 +11,7 @@
  * in CONFIG. Logs what it has found and chosen. A COMMAND that opens no store gets no limit. */
 void ary_resources_apply(uint64_t command, struct ary_config *config);
 
+/* Follows a limit that has changed to LIMIT_BYTES. The number of threads stays. Threads: any. */
+void ary_resources_change_limit(uint64_t limit_bytes);
+
 #endif

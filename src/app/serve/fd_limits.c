@@ -12,6 +12,7 @@ enum {
 	CONNECTIONS_MIN = 16,
 	SURPLUS_MAX = 64,
 	HANDSHAKES_MAX = 1000,
+	LINGERING_MAX = 1000 * 1000,
 	/* Reserved for segments, and for files that the libraries open. */
 	FILES_RESERVED = 256,
 	/* A TLS connection needs the client's socket, and both ends of an internal socket pair. */
@@ -43,6 +44,8 @@ struct ary_fd_limits ary_fd_limits_compute(const struct ary_config *config)
 
 	limits.watchers = ary_min_u64(config->watchers_max, ary_max_u64(left, usable / 4));
 	limits.connections = ary_min_u64(config->connections_max, usable - limits.watchers);
+	limits.lingering =
+		(unsigned)ary_min_u64(usable - limits.watchers - limits.connections, LINGERING_MAX);
 	if (limits.connections < config->connections_max)
 		ary_diag(ARY_DIAG_WARN, "connections_limited",
 			 "wanted=%" PRIu64 " connections=%" PRIu64 " files=%" PRIu64,

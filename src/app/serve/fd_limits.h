@@ -8,8 +8,9 @@
 #include "app/options/config.h"
 
 struct ary_fd_limits {
-	/* Extra connections beyond `connections`, on which only health probes are answered. */
+	/* Extra connections beyond `connections`, for probes and for the reserve (http/slots.h). */
 	unsigned surplus;
+	unsigned lingering;  /* closed sockets (net/meter.h); they get what all others leave */
 	unsigned handshakes; /* concurrent TLS handshakes; 0 without TLS */
 	uint64_t connections;
 	uint64_t watchers;

@@ -37,6 +37,7 @@
 #include "net/socket.h"
 #include "store/cache/cache.h"
 #include "store/store.h"
+#include "app/serve/memory_monitor.h"
 
 enum {
 	/* How often to check whether another process has released the port or the directory. */
@@ -147,6 +148,7 @@ static enum ary_status start_server(struct serve *serve, const struct ary_fd_lim
 		.loops = (unsigned)config->threads,
 		.connections_max = (unsigned)limits->connections,
 		.surplus_max = limits->surplus,
+		.lingering_max = limits->lingering,
 		.cache_bytes_max = config->hot_bytes,
 		.header_timeout_ms = config->header_timeout_ms,
 		.body_timeout_ms = config->body_timeout_ms,
@@ -587,9 +589,11 @@ enum ary_exit ary_cmd_serve(const struct ary_config *config)
 	if (ary_exposure_check(&own, &err) != ARY_OK ||
 	    ary_cache_options_apply(&own, &err) != ARY_OK)
 		return ary_complain(ARY_EXIT_USAGE, "%s", err.text);
+	struct ary_memory_monitor *monitor = ary_memory_monitor_start(config);
 	enum ary_exit code = serve_once(&own, &probe_port, &again);
 	while (again)
 		code = serve_once(&own, &probe_port, &again);
 	ary_probe_port_stop(probe_port);
+	ary_memory_monitor_stop(monitor);
 	return code;
 }

@@ -5,18 +5,56 @@
 
 #include "base/number.h"
 
+/* The caps follow the clients in steps of this size. */
+enum { STEP_BYTES = 256 * 1024 };
+
 static _Atomic uint64_t limit;
-static _Atomic uint64_t resident_max;
-static _Atomic unsigned uncapped_uses;
+static _Atomic uint64_t index_bytes;
+static _Atomic uint64_t client_bytes;
+static _Atomic unsigned set_options;
+static _Atomic uint64_t changes; /* of the four above */
 /* Inverted, so that the initial 0 means no cap. */
 static _Atomic uint64_t inverted_caps[ARY_MEMORY_USES];
-static _Atomic uint64_t inverted_default_caps[ARY_MEMORY_USES];
+static _Atomic uint64_t inverted_keys_ceiling;
 
-void ary_memory_set_limit(uint64_t limit_bytes, unsigned uncapped)
+static uint64_t spare_bytes(void)
+{
+	return ary_budgets_spare_bytes(limit, index_bytes);
+}
+
+/* Threads may overwrite each other's caps. But each repeats its work after another change, so the
+ * last one writes the right caps. */
+static void set_caps(void)
+{
+	uint64_t seen = ++changes, before;
+
+	do {
+		uint64_t spare = spare_bytes(), clients = client_bytes;
+
+		for (enum ary_memory_use use = 0; use < ARY_MEMORY_USES; use++) {
+			uint64_t cap = ary_memory_has_option(ary_budgets_option(use))
+					       ? UINT64_MAX
+					       : ary_budgets_cap(use, spare, clients);
+
+			if (cap != ary_memory_cap(use))
+				inverted_caps[use] = ~cap;
+		}
+		before = seen;
+		seen = changes;
+	} while (seen != before);
+}
+
+void ary_memory_set_limit(uint64_t limit_bytes, unsigned options)
+{
+	set_options = options;
+	index_bytes = 0;
+	ary_memory_change_limit(limit_bytes);
+}
+
+void ary_memory_change_limit(uint64_t limit_bytes)
 {
 	limit = limit_bytes;
-	uncapped_uses = uncapped;
-	ary_memory_set_index_bytes(0);
+	set_caps();
 }
 
 uint64_t ary_memory_limit(void)
@@ -26,37 +64,60 @@ uint64_t ary_memory_limit(void)
 
 bool ary_memory_set_index_bytes(uint64_t bytes)
 {
-	bool has_changed = false;
+	uint64_t before = spare_bytes();
 
-	resident_max = ary_budgets_resident_bytes(limit, bytes);
-	for (enum ary_memory_use use = 0; use < ARY_MEMORY_USES; use++) {
-		bool is_capped = (uncapped_uses & 1U << use) == 0;
-		uint64_t default_cap = ary_budgets_cap(limit, bytes, use);
-		uint64_t cap = is_capped ? default_cap : UINT64_MAX;
+	index_bytes = bytes;
+	uint64_t spare = spare_bytes();
 
-		if (default_cap != ary_memory_default_cap(use))
-			inverted_default_caps[use] = ~default_cap;
-		if (cap == ary_memory_cap(use))
-			continue;
-		inverted_caps[use] = ~cap;
-		has_changed = true;
-	}
-	return has_changed;
+	if (spare == before)
+		return false;
+	set_caps();
+	return !ary_budgets_is_ample(ary_min_u64(spare, before));
+}
+
+uint64_t ary_memory_index_bytes(void)
+{
+	return index_bytes;
+}
+
+void ary_memory_set_keys_ceiling(uint64_t bytes)
+{
+	inverted_keys_ceiling = ~bytes;
+}
+
+uint64_t ary_memory_keys_ceiling(void)
+{
+	return ~inverted_keys_ceiling;
+}
+
+void ary_memory_note_client_bytes(uint64_t bytes)
+{
+	uint64_t before = atomic_load_explicit(&client_bytes, memory_order_relaxed);
+
+	if (bytes + STEP_BYTES > before && bytes < before + STEP_BYTES)
+		return;
+	client_bytes = bytes;
+	set_caps();
+}
+
+bool ary_memory_is_short(void)
+{
+	return !ary_budgets_is_ample(spare_bytes());
+}
+
+bool ary_memory_has_option(enum ary_memory_option option)
+{
+	return (set_options & option) != 0;
 }
 
 uint64_t ary_memory_resident_max(void)
 {
-	return resident_max;
+	return ary_budgets_resident_bytes(limit, index_bytes);
 }
 
 uint64_t ary_memory_cap(enum ary_memory_use use)
 {
-	return ~atomic_load_explicit(&inverted_caps[use], memory_order_relaxed);
-}
-
-uint64_t ary_memory_default_cap(enum ary_memory_use use)
-{
-	return ~atomic_load_explicit(&inverted_default_caps[use], memory_order_relaxed);
+	return ~atomic_load(&inverted_caps[use]);
 }
 
 uint64_t ary_memory_fit(enum ary_memory_use use, uint64_t wanted_bytes)

@@ -2,7 +2,8 @@
 /* The memory limit of this process, and the caps that follow from it now (budgets.h). They are
  * global, as the heap is. Until a limit is set, nothing is capped.
  *
- * A cap changes with the size of the index. So read it each time that you take memory.
+ * A cap changes with the limit, the index and the clients. So read it each time that you take
+ * memory.
  *
  * Threads: any. */
 #ifndef ARY_BASE_MEMORY_MEMORY_H
@@ -13,25 +14,41 @@
 
 #include "base/memory/budgets.h"
 
-/* Sets the limit (0: none), and the caps for an empty index. UNCAPPED has the bit 1 << USE for each
- * use whose option the user has set. */
-void ary_memory_set_limit(uint64_t limit_bytes, unsigned uncapped);
+/* Sets the limit (0: none), and the caps for an empty index. OPTIONS has the bits of the options
+ * that the user has set (enum ary_memory_option). */
+void ary_memory_set_limit(uint64_t limit_bytes, unsigned options);
+
+/* Sets another limit beside the same index. */
+void ary_memory_change_limit(uint64_t limit_bytes);
 
 /* 0: no limit. */
 uint64_t ary_memory_limit(void);
 
-/* Sets the caps for an index of BYTES. Returns whether a cap has changed. */
+/* Sets the caps for an index of BYTES. Returns whether the spare memory has changed, and is or was
+ * short. */
 bool ary_memory_set_index_bytes(uint64_t bytes);
+uint64_t ary_memory_index_bytes(void);
+
+/* The size of the index beyond which its keys would take the memory of other programs
+ * (neighbors.h). UINT64_MAX, the default: none. */
+void ary_memory_set_keys_ceiling(uint64_t bytes);
+uint64_t ary_memory_keys_ceiling(void);
+
+/* For clients.c: sets the caps for clients that hold BYTES, if that is a step from the last call
+ * that did so. */
+void ary_memory_note_client_bytes(uint64_t bytes);
+
+/* Whether the spare memory is less than ample. */
+bool ary_memory_is_short(void);
+
+/* Whether the user has set OPTION. */
+bool ary_memory_has_option(enum ary_memory_option option);
 
 /* ary_budgets_resident_bytes, for the limit and the index. */
 uint64_t ary_memory_resident_max(void);
 
 /* The most bytes for USE. UINT64_MAX: no cap. */
 uint64_t ary_memory_cap(enum ary_memory_use use);
-
-/* As ary_memory_cap, even if the user has set the option of USE. For buffers that the option does
- * not size. */
-uint64_t ary_memory_default_cap(enum ary_memory_use use);
 
 /* Returns WANTED_BYTES, or the cap of USE if that is less. */
 uint64_t ary_memory_fit(enum ary_memory_use use, uint64_t wanted_bytes);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/memory/memory.h"
+#include "base/memory/clients.h"
 
 enum { POLL_MS = 5, UNMEASURED_BYTES_MAX = 128 * 1024, PAGE_BYTES_MIN = 4096 };
 
@@ -29,7 +30,8 @@ bool ary_pressure_applies(void)
 
 static bool has_room(uint64_t bytes)
 {
-	return host->resident_bytes() + bytes <= ary_memory_resident_max();
+	return host->resident_bytes() + ary_clients_queued_bytes() + bytes <=
+	       ary_memory_resident_max();
 }
 
 /* Claims BYTES, if SPARE_BYTES then still fit. The claims are read before the resident memory, so

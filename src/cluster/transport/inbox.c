@@ -40,16 +40,10 @@ void ary_inbound_message_free(struct ary_inbound_message *inbound)
 	free(inbound);
 }
 
-/* The other half of the cap is for the copies that coalescing makes. */
-static uint64_t room_bytes(void)
-{
-	return ary_memory_cap(ARY_MEMORY_PEERS) / 2;
-}
-
 static bool has_room_locked(const struct ary_inbox *inbox, uint64_t bytes)
 	ARY_REQUIRES(&inbox->lock)
 {
-	return inbox->bytes == 0 || inbox->bytes + bytes <= room_bytes();
+	return inbox->bytes == 0 || inbox->bytes + bytes <= ary_memory_cap(ARY_MEMORY_PEER_INBOX);
 }
 
 bool ary_inbox_wait_for_room(struct ary_inbox *inbox, uint64_t bytes, uint64_t timeout_ms)
@@ -68,7 +62,7 @@ bool ary_inbox_put(struct ary_inbox *inbox, struct ary_inbound_message *inbound)
 	ary_mutex_lock(&inbox->lock);
 	/* Messages without entries never wait, and would pile up during a long fsync. */
 	bool has_room = inbox->bytes <= INBOX_BYTES_MAX &&
-			inbox->count * sizeof(*inbound) < room_bytes();
+			inbox->count * sizeof(*inbound) < ary_memory_cap(ARY_MEMORY_PEER_INBOX);
 	if (has_room) {
 		STAILQ_INSERT_TAIL(&inbox->messages, inbound, link);
 		inbox->count++;
@@ -118,7 +112,7 @@ static bool coalesce(struct ary_inbound_message *inbound, struct ary_inbound_mes
 	if (next->is_commit_hint)
 		last.seq = ary_min_u64(last.seq, message.seq + message.count);
 	uint64_t bytes = inbound->lines.size + next->lines.size;
-	if (bytes > ary_min_u64(COALESCED_BYTES_MAX, room_bytes()) ||
+	if (bytes > ary_min_u64(COALESCED_BYTES_MAX, ary_memory_cap(ARY_MEMORY_PEER_INBOX)) ||
 	    !ary_inbox_coalesce(&message, &last) ||
 	    !ary_buf_reserve(&inbound->lines, next->lines.size) ||
 	    !ary_buf_reserve(&inbound->terms, next->terms.size))

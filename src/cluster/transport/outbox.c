@@ -9,9 +9,8 @@
 
 enum {
 	/* After its frames were sent, an outbox's buffer is freed if it is above this size, or
-	 * above this fraction of the cap. Each peer has two outboxes. */
+	 * above its cap. Each peer has two outboxes. */
 	BUFFER_RETAINED_BYTES = 1 << 20,
-	RETAINED_DIVISOR = 64,
 	TAIL_CHUNK_BYTES = 64 * 1024,
 };
 
@@ -108,8 +107,7 @@ void ary_outbox_clear(struct ary_outbox *outbox)
 {
 	while (outbox->shared_count > 0)
 		ary_shared_frames_unref(outbox->shared[--outbox->shared_count].ref);
-	if (outbox->bytes.capacity >
-	    ary_min_u64(BUFFER_RETAINED_BYTES, ary_memory_cap(ARY_MEMORY_PEERS) / RETAINED_DIVISOR))
+	if (outbox->bytes.capacity > ary_memory_fit(ARY_MEMORY_PEER_OUTBOX, BUFFER_RETAINED_BYTES))
 		ary_buf_release(&outbox->bytes);
 	outbox->bytes.size = 0;
 	outbox->size = 0;

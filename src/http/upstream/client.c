@@ -325,8 +325,7 @@ static void destroy(struct ary_upstream_request *request)
 		free_transfer(transfer);
 }
 
-enum ary_status ary_upstream_start(struct ary_budget *slots, struct ary_upstream **out,
-				   struct ary_error *err)
+enum ary_status ary_upstream_start(struct ary_upstream **out, struct ary_error *err)
 {
 	struct ary_upstream_loop *loop = ARY_NEW(struct ary_upstream_loop);
 	enum ary_status status = ary_poller_init(&loop->poller, err);
@@ -336,7 +335,6 @@ enum ary_status ary_upstream_start(struct ary_budget *slots, struct ary_upstream
 		return status;
 	}
 	loop->ops = (struct ary_upstream){create, submit, destroy};
-	loop->slots = slots;
 	loop->curl_ms = UINT64_MAX;
 	loop->pool.poller = &loop->poller;
 	ary_spares_init(&loop->spare_transfers, sizeof(struct ary_upstream_transfer));

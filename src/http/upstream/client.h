@@ -17,13 +17,13 @@
 #define ARY_HTTP_UPSTREAM_CLIENT_H
 
 #include "api/proxy/upstream.h"
-#include "base/budget.h"
+
+/* The memory of a transfer, with its handle and its socket. It counts as its client's. */
+enum { ARY_UPSTREAM_TRANSFER_BYTES = 64 * 1024 };
 
 /* Creates the upstream client. It trusts the system's CAs. Returns owned. BUSY if out of
- * descriptors. While memory lowers the maximum of SLOTS (borrowed), each transfer takes a slot,
- * even beyond that maximum. */
-ARY_MUST_CHECK enum ary_status ary_upstream_start(struct ary_budget *slots,
-						  struct ary_upstream **out, struct ary_error *err);
+ * descriptors. */
+ARY_MUST_CHECK enum ary_status ary_upstream_start(struct ary_upstream **out, struct ary_error *err);
 
 /* Later requests trust only the CAs in PEM (copied), which may have none. They use no connection
  * and no TLS session that other CAs have verified. Watches over such a connection are cancelled,

@@ -62,7 +62,7 @@ struct ary_upstream_transfer {
 	bool has_client_left; /* in this turn; the client may only have half-closed */
 	bool has_started;
 	bool has_bundle;		    /* `handle` counts in `loop->bundles` */
-	bool has_slot;			    /* `handle` counts in `loop->slots` */
+	uint32_t charged_bytes;		    /* for `handle`; see base/memory/clients.h */
 	struct ary_upstream_handle *handle; /* NULL: the transfer has not started, or has ended */
 	uint64_t ca_version;		    /* the loop's, when the transfer got `handle` */
 	struct ary_bytes chunk;		    /* request body bytes that libcurl has not read yet */
@@ -83,8 +83,7 @@ struct ary_upstream_transfer {
 enum { ARY_UPSTREAM_SPARE_MAX = 64 };
 
 struct ary_upstream_loop {
-	struct ary_upstream ops;  /* must be first */
-	struct ary_budget *slots; /* the server's connection slots; borrowed */
+	struct ary_upstream ops; /* must be first */
 	struct ary_poller poller;
 	struct ary_thread thread;
 	struct ary_spares spare_transfers; /* any thread may use these */

@@ -6,6 +6,7 @@
 #include "base/alloc.h"
 #include "net/buffers.h"
 #include "net/socket.h"
+#include "net/meter.h"
 
 struct ary_pool_socket {
 	struct ary_upstream_socket polled; /* must be first */
@@ -16,9 +17,10 @@ struct ary_pool_socket {
 	uint16_t port;
 	bool is_unbounded; /* a new connection, whose buffers have no bounds yet */
 	bool is_polled;
-	bool is_idle;	     /* `is_polled`, although libcurl does not wait for it */
-	unsigned wants;	     /* while `is_polled` */
-	uint64_t added_wait; /* the pool's `waits` when `is_polled` was set */
+	bool is_idle;		/* `is_polled`, although libcurl does not wait for it */
+	unsigned wants;		/* while `is_polled` */
+	struct ary_meter meter; /* open once the socket is connected */
+	uint64_t added_wait;	/* the pool's `waits` when `is_polled` was set */
 };
 
 static struct ary_pool_socket *socket_of(struct ary_pool *pool, int fd)
@@ -69,6 +71,7 @@ void ary_pool_watch(struct ary_pool *pool, int fd, int what, bool has_replied)
 	/* libcurl reads once it is connected. Only then is the round-trip time known. */
 	if (socket->is_unbounded && (wants & ARY_WANT_READ) != 0) {
 		ary_buffers_bound_tcp(fd);
+		ary_meter_open(&socket->meter, fd, false);
 		socket->is_unbounded = false;
 	}
 	socket->is_idle = false;
@@ -98,6 +101,7 @@ bool ary_pool_accept_event(struct ary_pool *pool, const struct ary_poller_event 
 static void forget_socket(struct ary_pool *pool, struct ary_pool_socket *socket)
 {
 	stop_polling(pool, socket);
+	ary_meter_close(&socket->meter);
 	if (socket->is_listed)
 		LIST_REMOVE(socket, link);
 	socket->is_listed = false;
@@ -126,8 +130,11 @@ static int close_socket(void *context, curl_socket_t fd)
 
 void ary_pool_release(struct ary_pool *pool)
 {
-	for (size_t i = 0; i < pool->count; i++)
+	for (size_t i = 0; i < pool->count; i++) {
+		if (pool->sockets[i] != NULL)
+			ary_meter_close(&pool->sockets[i]->meter);
 		free(pool->sockets[i]);
+	}
 	free(pool->sockets);
 	*pool = (struct ary_pool){.poller = pool->poller};
 }

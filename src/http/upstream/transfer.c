@@ -14,6 +14,7 @@
 #include "http/upstream/client_private.h"
 #include "http/upstream/trust.h"
 #include "net/buffers.h"
+#include "base/memory/clients.h"
 
 enum {
 	SHORT_BYTES_MAX = 64 * 1024,
@@ -25,8 +26,8 @@ enum {
 	BUFFER_BYTES = 32 * 1024,
 	UPLOAD_BUFFER_BYTES = 64 * 1024,
 	CONNECTIONS_MAX = 256,
-	/* The cap of connections allows one idle connection for each of so many bytes. */
-	CAP_BYTES_PER_IDLE = 512 * 1024,
+	/* An idle connection with its TLS session and a spare handle. */
+	IDLE_BYTES = 256 * 1024,
 	/* libcurl parses the system's CAs for each connection, into about this much memory. */
 	BUNDLE_BYTES = 1024 * 1024,
 	CONNECT_MS = 5000,
@@ -343,7 +344,7 @@ static bool set_url(struct ary_upstream_handle *handle, const struct ary_buf *ur
 /* Whether the cap allows TRANSFER a copy of the system's CAs. Watches leave some to requests. */
 static bool has_room_for_bundle(const struct ary_upstream_transfer *transfer)
 {
-	uint64_t max = ary_memory_cap(ARY_MEMORY_CONNECTIONS) / BUNDLE_BYTES;
+	uint64_t max = ary_memory_cap(ARY_MEMORY_PROXY_CAS) / BUNDLE_BYTES;
 
 	return transfer->loop->bundles < (transfer->request.is_endless ? max - max / 3 : max);
 }
@@ -366,9 +367,7 @@ bool ary_upstream_transfer_start(struct ary_upstream_transfer *transfer)
 		return false;
 	loop->bundles += transfer->has_bundle;
 	loop->has_had_bundle = loop->has_had_bundle || transfer->has_bundle;
-	transfer->has_slot = ary_budget_max(loop->slots) < loop->slots->max;
-	if (transfer->has_slot)
-		ary_budget_charge(loop->slots, 1);
+	ary_clients_charge(&transfer->charged_bytes, ARY_UPSTREAM_TRANSFER_BYTES);
 	handle->transfer = transfer;
 	handle->reason[0] = '\0';
 	set_method(handle, request);
@@ -401,7 +400,7 @@ static void remove_handle(struct ary_upstream_transfer *transfer)
 		LIST_REMOVE(transfer, dial_link);
 	transfer->is_resolving = false;
 	loop->bundles -= transfer->has_bundle;
-	ary_budget_give(loop->slots, transfer->has_slot);
+	ary_clients_charge(&transfer->charged_bytes, 0);
 	handle->transfer = NULL;
 	if (is_reusable(transfer) && loop->spare_count < ARY_UPSTREAM_SPARE_MAX)
 		loop->spare[loop->spare_count++] = handle;
@@ -496,9 +495,9 @@ void ary_upstream_open_curl(struct ary_upstream_loop *loop)
 /* Limits the idle connections and the spare handles. */
 static void fit_memory(struct ary_upstream_loop *loop)
 {
-	uint64_t each = loop->has_had_bundle ? 2 * BUNDLE_BYTES : CAP_BYTES_PER_IDLE;
-	size_t max = (size_t)ary_min_u64(CONNECTIONS_MAX,
-					 ary_memory_default_cap(ARY_MEMORY_CONNECTIONS) / each);
+	uint64_t each = loop->has_had_bundle ? BUNDLE_BYTES : IDLE_BYTES;
+	size_t max =
+		(size_t)ary_min_u64(CONNECTIONS_MAX, ary_memory_cap(ARY_MEMORY_PROXY_IDLE) / each);
 
 	if (max != loop->idle_max)
 		curl_multi_setopt(loop->multi, CURLMOPT_MAXCONNECTS, (long)max);

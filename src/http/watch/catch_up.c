@@ -145,7 +145,7 @@ void ary_watcher_on_timer(struct ary_watchers *watchers, struct ary_watcher *wat
 	case ARY_WATCHER_SYNCED:
 		if (watcher->until_ms > 0 || is_cut_off(watcher))
 			give_up_waiting(watchers, watcher);
-		else if (!ary_watcher_shed(watchers, watcher))
+		else
 			heartbeat(watchers, watcher);
 		break;
 	case ARY_WATCHER_UNSYNCED:
@@ -153,7 +153,7 @@ void ary_watcher_on_timer(struct ary_watchers *watchers, struct ary_watcher *wat
 		heartbeat(watchers, watcher);
 		break;
 	case ARY_WATCHER_BLOCKED:
-		ary_watcher_destroy(watchers, watcher, true);
+		ary_watcher_on_blocked(watchers, watcher);
 		break;
 	case ARY_WATCHER_PAUSED:
 		ary_watcher_resume(watchers, watcher);
@@ -495,8 +495,7 @@ static void read_next(struct ary_watchers *watchers, struct ary_watcher *watcher
 
 static void trim_text(struct ary_watchers *watchers)
 {
-	if (watchers->text.capacity >
-	    ary_min_u64(RETAINED_BYTES_MAX, ary_memory_default_cap(ARY_MEMORY_WATCHERS) / 4))
+	if (watchers->text.capacity > ary_memory_fit(ARY_MEMORY_FEED_CHUNK, RETAINED_BYTES_MAX))
 		ary_buf_release(&watchers->text);
 }
 

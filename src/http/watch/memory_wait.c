@@ -4,8 +4,29 @@
 #include "base/memory/pressure.h"
 #include "base/number.h"
 #include "http/watch/watchers_private.h"
+#include "base/memory/clients.h"
+#include "base/memory/memory.h"
+#include "base/memory/shortage.h"
 
 enum { WARNING_AFTER_MS = 1000, WARNING_INTERVAL_MS = 10 * 1000 };
+
+/* Watchers may send, whatever else fills the room, while all sockets hold no more than this. */
+enum { QUEUED_BYTES_MIN = 2 * 1024 * 1024 };
+
+static bool are_sockets_full(void)
+{
+	return ary_clients_room() == 0 && ary_clients_queued_bytes() > QUEUED_BYTES_MIN;
+}
+
+/* With --connections-max, no stalled socket is reset, and a pause might never end. */
+bool ary_watcher_may_send(const struct ary_watcher *watcher)
+{
+	if (!are_sockets_full() || ary_watcher_has_priority(watcher) ||
+	    ary_memory_has_option(ARY_MEMORY_OPTION_CONNECTIONS))
+		return true;
+	ary_meter_check_soon();
+	return !are_sockets_full();
+}
 
 bool ary_watchers_have_room(const struct ary_watchers *watchers)
 {
@@ -49,8 +70,10 @@ void ary_watchers_preempt(struct ary_watchers *watchers)
 
 		next = TAILQ_NEXT(slow, link);
 		bytes = ary_less_u64(bytes, share);
-		if (share > 0)
-			ary_watcher_destroy(watchers, slow, true);
+		if (share == 0)
+			continue;
+		ary_watcher_destroy(watchers, slow, true);
+		ary_shortage_note(ARY_SHORTAGE_EVICTION);
 	}
 }
 

@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/changes/feed.h"
 #include "api/rate/rate.h"
 #include "base/alloc.h"
 #include "base/check.h"
@@ -12,12 +11,17 @@
 #include "http/watch/watchers_private.h"
 #include "net/buffers.h"
 #include "net/socket.h"
+#include "base/memory/clients.h"
+#include "base/memory/shortage.h"
 
 /* Room for the size line of an HTTP chunk, which is filled in once the text is complete. */
 enum { CHUNK_HEAD_BYTES = 18 };
 
 /* How long a client may take to close its connection after the end of the reply. */
 enum { CLOSE_MS = 5000 };
+
+/* How soon a watcher that lacks room tries again. */
+enum { RETRY_MS = 50 };
 
 /* At most this many watchers have a wide socket pair (fit_pair). */
 enum { WIDE_MAX = 2 };
@@ -102,9 +106,11 @@ static bool make_chunk(struct ary_watchers *watchers, struct ary_watch_frame *fr
 static void block(struct ary_watchers *watchers, struct ary_watcher *watcher)
 {
 	ary_watcher_move(watchers, watcher, ARY_WATCHER_BLOCKED);
+	if (watcher->awaits_room)
+		ary_timer_set(&watchers->timers, &watcher->timer, watchers->now_ms + RETRY_MS);
 	/* A socket pair hides a slow client's progress. The TLS thread sees it, and has the same
 	 * timeout. */
-	if (watchers->options.is_behind_tls)
+	else if (watchers->options.is_behind_tls)
 		ary_timer_clear(&watchers->timers, &watcher->timer);
 	else
 		ary_timer_set(&watchers->timers, &watcher->timer,
@@ -129,22 +135,42 @@ static void fit_pair(struct ary_watchers *watchers, struct ary_watcher *watcher,
 	}
 }
 
+/* Sends as many of BYTES as the socket takes, or none while the sockets have no room. False: the
+ * connection is broken, and WATCHER is destroyed. */
+static bool send_some(struct ary_watchers *watchers, struct ary_watcher *watcher,
+		      struct ary_bytes bytes, size_t *sent_out)
+{
+	bool has_waited = watcher->awaits_room;
+
+	*sent_out = 0;
+	watcher->awaits_room = bytes.size > 0 && !ary_watcher_may_send(watcher);
+	if (watcher->awaits_room)
+		ary_watcher_note_starved(watchers, watcher);
+	else if (has_waited)
+		watcher->starved_ms = 0;
+	if (bytes.size == 0 || watcher->awaits_room)
+		return true;
+	if (!ary_sender_send(&watcher->sender, watcher->fd, bytes, watchers->now_ms, sent_out)) {
+		ary_watcher_destroy(watchers, watcher, false);
+		return false;
+	}
+	ary_meter_note_sent(&watcher->meter, *sent_out);
+	if (*sent_out > 0)
+		watcher->sent_ms = watchers->now_ms;
+	return true;
+}
+
 enum ary_sent ary_watcher_send(struct ary_watchers *watchers, struct ary_watcher *watcher,
 			       struct ary_watch_frame *frame)
 {
 	struct ary_bytes bytes = frame->bytes;
-	size_t sent = 0;
+	size_t sent;
 
 	ARY_CHECK(!watcher->chunk);
 	if (watchers->options.is_behind_tls)
 		fit_pair(watchers, watcher, frame);
-	if (bytes.size > 0 &&
-	    !ary_sender_send(&watcher->sender, watcher->fd, bytes, watchers->now_ms, &sent)) {
-		ary_watcher_destroy(watchers, watcher, false);
+	if (!send_some(watchers, watcher, bytes, &sent))
 		return ARY_SENT_GONE;
-	}
-	if (sent > 0)
-		watcher->sent_ms = watchers->now_ms;
 	if (sent == bytes.size)
 		return ARY_SENT_ALL;
 	if (sent == 0 && frame->is_optional) {
@@ -152,6 +178,7 @@ enum ary_sent ary_watcher_send(struct ary_watchers *watchers, struct ary_watcher
 		return ARY_SENT_NONE;
 	}
 	if (!make_chunk(watchers, frame)) {
+		ary_shortage_note(ARY_SHORTAGE_EVICTION);
 		ary_watcher_destroy(watchers, watcher, true);
 		return ARY_SENT_GONE;
 	}
@@ -162,27 +189,49 @@ enum ary_sent ary_watcher_send(struct ary_watchers *watchers, struct ary_watcher
 	return ARY_SENT_LATER;
 }
 
-bool ary_watcher_send_rest(struct ary_watchers *watchers, struct ary_watcher *watcher)
+/* Sends more of WATCHER's buffered chunk. True: all of it is sent. False: WATCHER is still blocked,
+ * or is destroyed. */
+static bool send_rest(struct ary_watchers *watchers, struct ary_watcher *watcher)
 {
 	struct ary_bytes *rest = &watcher->rest;
+	bool has_waited = watcher->awaits_room;
 	size_t sent;
 
-	if (watcher->chunk == NULL)
-		return true;
-	if (!ary_sender_send(&watcher->sender, watcher->fd, *rest, watchers->now_ms, &sent)) {
-		ary_watcher_destroy(watchers, watcher, false);
+	if (watcher->chunk == NULL) {
+		watcher->awaits_room = has_waited && !ary_watcher_may_send(watcher);
+		if (watcher->awaits_room)
+			block(watchers, watcher);
+		return !watcher->awaits_room;
+	}
+	if (!send_some(watchers, watcher, *rest, &sent))
 		return false;
-	}
-	if (sent > 0) {
-		watcher->sent_ms = watchers->now_ms;
+	if (sent > 0 || has_waited || watcher->awaits_room)
 		block(watchers, watcher);
-	}
 	*rest = (struct ary_bytes){rest->data + sent, rest->size - sent};
 	if (rest->size > 0)
 		return false;
 	unref_chunk(watcher->chunk);
 	watcher->chunk = NULL;
 	return true;
+}
+
+void ary_watcher_unblock(struct ary_watchers *watchers, struct ary_watcher *watcher)
+{
+	if (!send_rest(watchers, watcher))
+		return;
+	if (watcher->is_last)
+		ary_watcher_finish(watchers, watcher);
+	else
+		ary_watcher_resume(watchers, watcher);
+}
+
+void ary_watcher_on_blocked(struct ary_watchers *watchers, struct ary_watcher *watcher)
+{
+	if (watcher->awaits_room &&
+	    watchers->now_ms - watcher->starved_ms < watchers->options.reply_timeout_ms)
+		ary_watcher_unblock(watchers, watcher);
+	else
+		ary_watcher_destroy(watchers, watcher, true);
 }
 
 static struct ary_watcher_list *list_of(struct ary_watchers *watchers, struct ary_watcher *watcher)
@@ -231,15 +280,14 @@ void ary_watcher_finish(struct ary_watchers *watchers, struct ary_watcher *watch
 	ary_timer_set(&watchers->timers, &watcher->timer, watchers->now_ms + CLOSE_MS);
 }
 
-static void close_socket(struct ary_watchers *watchers, const struct ary_watcher *watcher,
-			 bool is_broken)
+static void close_socket(struct ary_watchers *watchers, struct ary_watcher *watcher, bool is_broken)
 {
 	ary_poller_remove(&watchers->poller, watcher->fd);
-	if (is_broken) {
-		ary_net_reset(watcher->fd);
-		return;
-	}
-	ary_net_discard(watcher->fd);
+	if (is_broken)
+		ary_net_reset_on_close(watcher->fd);
+	else
+		ary_net_discard(watcher->fd);
+	ary_meter_close(&watcher->meter);
 	ary_net_close(watcher->fd);
 }
 
@@ -249,26 +297,15 @@ void ary_watcher_destroy(struct ary_watchers *watchers, struct ary_watcher *watc
 	ary_timer_clear(&watchers->timers, &watcher->timer);
 	ary_watcher_close_feed(watchers, watcher);
 	unref_chunk(watcher->chunk);
-	watchers->follow_count -= watcher->follows;
 	watchers->wide_count -= watcher->is_wide;
 	if (watcher->follows || watcher->until_ms > 0)
 		ary_live_unref(watchers);
 	ary_topics_unref(&watchers->topics, watcher->topic);
 	ary_rate_release(&watcher->usage);
-	ary_stalled_untrack(&watcher->tracked);
+	ary_clients_charge(&watcher->charged_bytes, 0);
 	close_socket(watchers, watcher, is_broken);
 	if (watcher->on_end != NULL)
 		watcher->on_end(watcher->end_context);
 	free(watcher);
 	ary_watchers_free_slot(watchers);
-}
-
-bool ary_watcher_shed(struct ary_watchers *watchers, struct ary_watcher *watcher)
-{
-	uint64_t max = ary_budget_max(watchers->options.slots) + ARY_CHANGES_RESERVE;
-
-	if (!watcher->follows || watchers->follow_count <= max)
-		return false;
-	ary_watcher_destroy(watchers, watcher, true);
-	return true;
 }

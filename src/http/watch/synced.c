@@ -176,7 +176,7 @@ void ary_live_admit(struct ary_watchers *watchers, struct ary_topic *topic)
 
 static uint64_t texts_bytes_max(void)
 {
-	return ary_min_u64(TEXTS_BYTES_MAX, ary_memory_default_cap(ARY_MEMORY_WATCHERS) / 4);
+	return ary_memory_fit(ARY_MEMORY_FEED_TEXTS, TEXTS_BYTES_MAX);
 }
 
 struct found {
@@ -221,8 +221,6 @@ static void add_change(void *context, struct ary_topic *topic)
 static void deliver(struct ary_watchers *watchers, struct ary_watcher *watcher,
 		    struct ary_watch_frame *frame, uint64_t from)
 {
-	if (ary_watcher_shed(watchers, watcher))
-		return;
 	watcher->is_last = watchers->is_draining;
 	switch (ary_watcher_send(watchers, watcher, frame)) {
 	case ARY_SENT_ALL:

@@ -14,6 +14,9 @@
 #include "env/env.h"
 #include "http/watch/watchers_private.h"
 #include "net/socket.h"
+#include "base/memory/clients.h"
+#include "base/memory/memory.h"
+#include "net/tls/terminator.h"
 
 enum {
 	EVENTS_MAX = 64,
@@ -35,6 +38,7 @@ struct ary_subscription *ary_subscription_create(const struct ary_changes *chang
 		return NULL;
 	subscription->fd = -1;
 	subscription->changes = *changes;
+	ary_clients_charge(&subscription->charged_bytes, ary_changes_watcher_bytes(changes));
 	if (changes->grant != NULL)
 		(void)ary_grant_ref(changes->grant);
 	subscription->changes.prefix.data = subscription->prefix;
@@ -48,6 +52,7 @@ void ary_subscription_destroy(struct ary_subscription *subscription)
 	if (subscription == NULL)
 		return;
 	ary_buf_release(&subscription->head);
+	ary_clients_charge(&subscription->charged_bytes, 0);
 	ary_rate_release(&subscription->usage);
 	ary_grant_unref(subscription->changes.grant);
 	free(subscription);
@@ -64,9 +69,9 @@ void ary_watchers_subscribe(struct ary_watchers *watchers, struct ary_subscripti
 }
 
 void ary_watchers_await_key(struct ary_watchers *watchers, struct ary_key_wait *wait,
-			    struct ary_call *call, int fd)
+			    struct ary_call *call, int fd, struct ary_meter *meter)
 {
-	*wait = (struct ary_key_wait){.is_key_wait = true, .fd = fd, .call = call};
+	*wait = (struct ary_key_wait){.is_key_wait = true, .fd = fd, .meter = meter, .call = call};
 	ary_mutex_lock(&watchers->lock);
 	LIST_INSERT_HEAD(&watchers->waits, wait, link);
 	ary_mutex_unlock(&watchers->lock);
@@ -162,7 +167,6 @@ static struct ary_watcher *create_watcher(struct ary_watchers *watchers,
 	watcher->seq = changes->after;
 	watcher->cluster = changes->cluster;
 	watcher->follows = changes->follows;
-	watchers->follow_count += watcher->follows;
 	watcher->until_ms = changes->wait_ms > 0 ? watchers->now_ms + changes->wait_ms : 0;
 	watcher->owes_mark = true;
 	/* Between two Marks, a feed may skip changes that later ones overwrite, and the client may
@@ -176,6 +180,8 @@ static struct ary_watcher *create_watcher(struct ary_watchers *watchers,
 	watcher->end_context = subscription->end_context;
 	watcher->usage = subscription->usage;
 	subscription->usage = (struct ary_rate_usage){.subject = NULL};
+	watcher->charged_bytes = subscription->charged_bytes;
+	subscription->charged_bytes = 0;
 	if (watcher->follows || watcher->until_ms > 0)
 		ary_live_ref(watchers);
 	return watcher;
@@ -202,6 +208,16 @@ static bool write_beginning(struct ary_subscription *subscription)
 			      ARY_CHANGES_RETRY);
 }
 
+/* A reply that ends by itself, such as a backup, never yields its memory to the keys. */
+static void open_meter(const struct ary_watchers *watchers, struct ary_watcher *watcher)
+{
+	uint64_t tls_bytes = watchers->options.is_behind_tls ? ARY_TLS_SESSION_BYTES : 0;
+
+	ary_meter_open(&watcher->meter, watcher->fd, true);
+	if (ary_watcher_is_live(watcher) && !ary_memory_has_option(ARY_MEMORY_OPTION_WATCHERS))
+		ary_meter_set_waiting(&watcher->meter, watcher->charged_bytes + tls_bytes);
+}
+
 /* Takes SUBSCRIPTION: creates its watcher and sends the head of the reply, or refuses it. */
 static void subscribe(struct ary_watchers *watchers, struct ary_subscription *subscription)
 {
@@ -216,7 +232,7 @@ static void subscribe(struct ary_watchers *watchers, struct ary_subscription *su
 		refuse(watchers, subscription);
 		return;
 	}
-	ary_stalled_track(&watcher->tracked, watcher->fd);
+	open_meter(watchers, watcher);
 	ary_sender_init(&watcher->sender, watcher->fd, watchers->options.reply_timeout_ms);
 	frame.bytes = ary_buf_view(&subscription->head);
 	watcher->state = ARY_WATCHER_UNSYNCED;
@@ -355,6 +371,14 @@ static void handle_shutdown(struct ary_watchers *watchers, const struct inbox *i
 
 /* ---- The watchers thread's event loop ---- */
 
+/* Nobody reads what a waiter or watcher sends, so it stays in the socket. */
+static void count_input(struct ary_meter *meter)
+{
+	ary_meter_read(meter);
+	if (ary_clients_excess() > 0)
+		ary_meter_check_soon();
+}
+
 static void handle_event(struct ary_watchers *watchers, const struct ary_poller_event *event)
 {
 	struct ary_watcher *watcher = event->context;
@@ -362,6 +386,8 @@ static void handle_event(struct ary_watchers *watchers, const struct ary_poller_
 	if (*(const bool *)event->context) {
 		if (event->is_gone || event->is_half_closed)
 			ary_key_wait_abandon(watchers, event->context);
+		else if (event->is_readable)
+			count_input(((struct ary_key_wait *)event->context)->meter);
 		return;
 	}
 	/* If the watcher waits for changes, a half-close counts as a disconnect. A client that only
@@ -372,13 +398,10 @@ static void handle_event(struct ary_watchers *watchers, const struct ary_poller_
 		return;
 	}
 	watcher->is_half_closed = watcher->is_half_closed || event->is_half_closed;
-	if (!event->is_writable || watcher->state != ARY_WATCHER_BLOCKED ||
-	    !ary_watcher_send_rest(watchers, watcher))
-		return;
-	if (watcher->is_last)
-		ary_watcher_finish(watchers, watcher);
-	else
-		ary_watcher_resume(watchers, watcher);
+	if (event->is_readable)
+		count_input(&watcher->meter);
+	if (event->is_writable && watcher->state == ARY_WATCHER_BLOCKED)
+		ary_watcher_unblock(watchers, watcher);
 }
 
 static void fire_timers(struct ary_watchers *watchers)

@@ -12,7 +12,8 @@
  * Backpressure: if a socket is full, the thread buffers at most one chunk for it, and reads the log
  * again later. A watcher is disconnected if it takes nothing for `reply_timeout_ms`, or if there is
  * no memory for its chunk, or if a backup needs that memory. A feed that lacks the memory to read a
- * line pauses, also for at most `reply_timeout_ms`. The thread itself never waits for memory.
+ * line pauses, also for at most `reply_timeout_ms`. So do sends while the sockets of all clients
+ * hold too much (base/memory/clients.h). The thread itself never waits for memory.
  * Threads: any may subscribe, await a key and drain; start and stop belong to one thread. */
 #ifndef ARY_HTTP_WATCH_WATCHERS_H
 #define ARY_HTTP_WATCH_WATCHERS_H
@@ -26,6 +27,7 @@
 #include "base/bytes.h"
 #include "base/status.h"
 #include "http/watch/timer_wheel.h"
+#include "net/meter.h"
 
 struct ary_watchers;
 struct ary_topic;
@@ -54,6 +56,7 @@ struct ary_subscription {
 	struct ary_changes changes;
 	struct ary_buf head; /* the reply's status line and headers; the watcher takes ownership */
 	struct ary_rate_usage usage; /* owned; the watcher takes ownership */
+	uint32_t charged_bytes;	     /* private */
 	/* Called when the watcher has ended, after `fd` was closed. May be NULL. */
 	void (*on_end)(void *context);
 	void *end_context;
@@ -76,6 +79,7 @@ struct ary_key_wait {
 	bool is_key_wait; /* always true; tells this struct from a struct ary_watcher */
 	bool has_events;  /* `fd` is polled for a disconnect */
 	int fd;
+	struct ary_meter *meter; /* of `fd` */
 	/* in watchers->waits until the watchers thread takes it, then in topic->waits */
 	LIST_ENTRY(ary_key_wait) link;
 	struct ary_timer timer;
@@ -85,9 +89,10 @@ struct ary_key_wait {
 
 /* Starts a long poll: calls CALL's `wake` as soon as CALL's key may have changed since the seq that
  * CALL has seen, or at CALL's deadline. The wait counts as timed out if the client at socket FD
- * disconnects, or if there is no memory to wait. Borrows WAIT, CALL and FD until `wake`. */
+ * disconnects, or if there is no memory to wait. Borrows WAIT, CALL, FD and its METER until
+ * `wake`. */
 void ary_watchers_await_key(struct ary_watchers *watchers, struct ary_key_wait *wait,
-			    struct ary_call *call, int fd);
+			    struct ary_call *call, int fd, struct ary_meter *meter);
 
 /* Disconnects the watchers whose grants were revoked. Returns at once. */
 void ary_watchers_check_grants(struct ary_watchers *watchers);

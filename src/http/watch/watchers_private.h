@@ -6,7 +6,7 @@
  * store's state at a seq (store/feed/feed.h). The states of a watcher:
  *   UNSYNCED -> SYNCED     it has caught up with the live feed, and follows it
  *   SYNCED -> UNSYNCED     its topic has collected too much text, or it was too slow
- *   any -> BLOCKED         its socket is full; it resumes when the socket is writable
+ *   any -> BLOCKED         its socket is full, or all sockets together hold too much
  *   UNSYNCED -> PAUSED     there is no memory to buffer a chunk, or it is ahead of a live feed
  *                          that has read errors
  *   UNSYNCED -> FETCHING   its next line is not in the page cache; a reader thread has its feed
@@ -25,7 +25,6 @@
 #include "http/watch/watchers.h"
 #include "net/poller.h"
 #include "net/sender.h"
-#include "net/stalled.h"
 #include "store/feed/feed.h"
 
 enum ary_watcher_state {
@@ -58,7 +57,8 @@ struct ary_watcher {
 	 * the end of a pause or long poll. */
 	struct ary_timer timer;
 	struct ary_sender sender;
-	struct ary_tracked_socket tracked; /* of `fd` */
+	struct ary_meter meter; /* of `fd` */
+	uint32_t charged_bytes; /* see base/memory/clients.h */
 	struct ary_topic *topic;
 	struct ary_cluster *cluster; /* see struct ary_changes */
 	struct ary_feed *feed;	     /* for catching up; NULL: the client is up to date at `seq` */
@@ -96,6 +96,7 @@ struct ary_watcher {
 	bool is_warm;	     /* `feed` is not suspended between chunks */
 	bool is_wide;	     /* its socket pair may hold ARY_BUFFERS_WIDE_BYTES */
 	bool is_last;	     /* the chunk made last contains the end of the reply */
+	bool awaits_room;    /* it is BLOCKED for lack of memory, and its socket may be writable */
 	bool is_half_closed; /* the client has shut down its sending side */
 };
 
@@ -124,7 +125,6 @@ struct ary_watchers {
 	struct ary_watcher_list others;
 	size_t warm_count;
 	size_t wide_count;
-	size_t follow_count; /* watchers with `follows` */
 	size_t fetch_count;  /* cold reads in progress */
 	struct ary_buf text; /* buffer for the next chunk */
 	bool is_draining;
@@ -191,11 +191,6 @@ void ary_watch_frame_release(struct ary_watch_frame *frame);
 enum ary_sent ary_watcher_send(struct ary_watchers *watchers, struct ary_watcher *watcher,
 			       struct ary_watch_frame *frame);
 
-/* Sends more of WATCHER's buffered chunk, once the socket is writable. True: all of it is sent.
- * False: WATCHER is still blocked, or is destroyed. */
-ARY_MUST_CHECK bool ary_watcher_send_rest(struct ary_watchers *watchers,
-					  struct ary_watcher *watcher);
-
 /* Lingering close, after the last byte was sent: half-closes, and waits a while for the client to
  * close first. Otherwise the client could lose bytes that it has not read yet. */
 void ary_watcher_finish(struct ary_watchers *watchers, struct ary_watcher *watcher);
@@ -213,11 +208,16 @@ void ary_watcher_move(struct ary_watchers *watchers, struct ary_watcher *watcher
 void ary_watcher_destroy(struct ary_watchers *watchers, struct ary_watcher *watcher,
 			 bool is_broken);
 
-/* Destroys WATCHER if more watchers follow the feed than a shrunken memory cap allows. Returns
- * whether it did. */
-ARY_MUST_CHECK bool ary_watcher_shed(struct ary_watchers *watchers, struct ary_watcher *watcher);
+/* Handles the timer of WATCHER, which is BLOCKED. */
+void ary_watcher_on_blocked(struct ary_watchers *watchers, struct ary_watcher *watcher);
+
+/* Goes on with WATCHER, which is BLOCKED, as far as its socket and the memory allow. */
+void ary_watcher_unblock(struct ary_watchers *watchers, struct ary_watcher *watcher);
 
 /* ---- memory_wait.c ---- */
+
+/* Whether the room allows the socket of WATCHER more bytes now. */
+bool ary_watcher_may_send(const struct ary_watcher *watcher);
 
 /* Whether the budget of bytes in flight has room to buffer a long line for a slow client. */
 bool ary_watchers_have_room(const struct ary_watchers *watchers);

@@ -13,8 +13,7 @@
 enum {
 	/* While memory is short, a handshake of this age yields to a new client. */
 	STALL_MS = 3000,
-	/* The cap of connections allows one handshake (20 KiB) for each of so many bytes. */
-	CAP_BYTES_PER_HANDSHAKE = 256 * 1024,
+	HANDSHAKE_BYTES = 20 * 1024,
 	/* A worker gets no client while it has more than this share of the mean. With 100, one
 	 * worker that is slightly behind would make the handshakes of all short connections. */
 	LOAD_PERCENT_MAX = 110,
@@ -95,8 +94,7 @@ static bool has_room(const struct ary_tls_terminator *tls)
 static uint64_t handshakes_max(const struct ary_tls_terminator *tls)
 {
 	return ary_min_u64(tls->options.handshakes_max,
-			   ary_memory_default_cap(ARY_MEMORY_CONNECTIONS) /
-				   CAP_BYTES_PER_HANDSHAKE);
+			   ary_memory_cap(ARY_MEMORY_HANDSHAKES) / HANDSHAKE_BYTES);
 }
 
 /* Returns the worker that has the oldest handshake. NULL: another handshake fits. */

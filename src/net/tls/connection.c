@@ -18,6 +18,8 @@
 #include "net/buffers.h"
 #include "net/socket.h"
 #include "net/tls/tls_private.h"
+#include "base/memory/clients.h"
+#include "net/tls/terminator.h"
 
 enum {
 	/* The largest TLS record. */
@@ -34,6 +36,8 @@ enum {
 	TURN_BYTES = ARY_BUFFERS_WIDE_BYTES,
 	/* Upper bound of the TLS overhead of a burst, if its records have the usual size. */
 	BURST_OVERHEAD_BYTES = 256,
+	/* What a socket pair holds by default (net.core.wmem_default). */
+	PAIR_BYTES = 208 * 1024,
 };
 
 struct ary_tls_connection *ary_tls_connection_create(int fd, uint64_t key_bytes_max)
@@ -47,7 +51,7 @@ struct ary_tls_connection *ary_tls_connection_create(int fd, uint64_t key_bytes_
 	connection->key_bytes_max = key_bytes_max;
 	connection->client = (struct ary_tls_side){.connection = connection, .fd = fd};
 	connection->server = (struct ary_tls_side){.connection = connection, .fd = -1};
-	ary_stalled_track(&connection->tracked, fd);
+	ary_meter_open(&connection->meter, fd, true);
 	ary_client_address_get(fd, (struct ary_bytes){NULL, 0}, connection->address);
 	return connection;
 }
@@ -79,6 +83,19 @@ void ary_tls_connection_end_session(struct ary_tls_connection *connection)
 	ary_buf_release(&connection->unsent);
 }
 
+/* While one side takes no bytes, the socket pair fills up too. */
+void ary_tls_connection_charge(struct ary_tls_connection *connection)
+{
+	uint64_t bytes = connection->session != NULL ? ARY_TLS_SESSION_BYTES
+						     : ARY_TLS_CLOSING_BYTES;
+
+	if (connection->unsent.size > 0)
+		bytes += connection->unsent.capacity + ary_buffers_fit(PAIR_BYTES);
+	if (connection->packet != NULL)
+		bytes += RECORD_BYTES_MAX + ary_buffers_fit(PAIR_BYTES);
+	ary_clients_charge(&connection->charged_bytes, bytes);
+}
+
 void ary_tls_connection_destroy(struct ary_tls_connection *connection)
 {
 	/* The reply is cut off anyway, so the kernel need not keep its part for a stalled
@@ -86,7 +103,8 @@ void ary_tls_connection_destroy(struct ary_tls_connection *connection)
 	if (connection->unsent.size > 0)
 		ary_net_reset_on_close(connection->client.fd);
 	ary_tls_connection_end_session(connection);
-	ary_stalled_untrack(&connection->tracked);
+	ary_meter_close(&connection->meter);
+	ary_clients_charge(&connection->charged_bytes, 0);
 	close_side(&connection->client);
 	close_side(&connection->server);
 	free(connection);
@@ -126,8 +144,11 @@ static bool has_unsent(const struct ary_tls_connection *connection)
 static bool send_to_client(struct ary_tls_connection *connection, struct ary_bytes bytes,
 			   size_t *sent_out)
 {
-	return ary_sender_send(&connection->sender, connection->client.fd, bytes,
-			       ary_monotonic_ms(ary_env_posix()), sent_out);
+	if (!ary_sender_send(&connection->sender, connection->client.fd, bytes,
+			     ary_monotonic_ms(ary_env_posix()), sent_out))
+		return false;
+	ary_meter_note_sent(&connection->meter, *sent_out);
+	return true;
 }
 
 /* GnuTLS's push function: sends DATA to the client, and keeps in `unsent` the bytes that the socket

@@ -15,7 +15,7 @@
 #include "net/client_address.h"
 #include "net/poller.h"
 #include "net/sender.h"
-#include "net/stalled.h"
+#include "net/meter.h"
 #include "net/tls/credentials.h"
 
 /* Wraps BYTES for GnuTLS. GnuTLS only reads them, but its pointer type is not const. */
@@ -55,12 +55,13 @@ struct ary_tls_side {
 struct ary_tls_connection {
 	TAILQ_ENTRY(ary_tls_connection) link; /* in its worker's list for `state` */
 	enum ary_tls_state state;
-	uint64_t serial;		   /* how many clients were accepted before this one */
-	uint64_t relayed_bytes;		   /* in both directions */
-	uint64_t deadline_ms;		   /* when `state` times out, if that state has a timeout */
-	struct ary_tls_side client;	   /* the encrypted socket */
-	struct ary_sender sender;	   /* of `client` */
-	struct ary_tracked_socket tracked; /* of `client` */
+	uint64_t serial;	    /* how many clients were accepted before this one */
+	uint64_t relayed_bytes;	    /* in both directions */
+	uint64_t deadline_ms;	    /* when `state` times out, if that state has a timeout */
+	struct ary_tls_side client; /* the encrypted socket */
+	struct ary_sender sender;   /* of `client` */
+	struct ary_meter meter;	    /* of `client` */
+	uint32_t charged_bytes;	    /* see base/memory/clients.h */
 	/* the client's address; saved here, because the socket forgets it after a disconnect */
 	char address[ARY_CLIENT_ADDRESS_BYTES];
 	/* the unencrypted socket to our HTTP server; closed when that server has closed its end */
@@ -91,6 +92,9 @@ ARY_MUST_CHECK struct ary_tls_connection *ary_tls_connection_create(int fd, uint
 
 /* Frees the TLS session and the buffers of CONNECTION, which has nothing more to relay. */
 void ary_tls_connection_end_session(struct ary_tls_connection *connection);
+
+/* Charges the memory that CONNECTION holds now. */
+void ary_tls_connection_charge(struct ary_tls_connection *connection);
 
 /* Takes CONNECTION, and closes its sockets. */
 void ary_tls_connection_destroy(struct ary_tls_connection *connection);

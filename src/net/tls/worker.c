@@ -23,8 +23,6 @@ enum {
 	EVENT_BYTES = 8 * 1024,
 	/* How long a client may take to close its connection after the end of the reply. */
 	CLOSE_MS = 5000,
-	/* The cap of connections allows one that is CLOSING (2 KiB) for each of so many bytes. */
-	CAP_BYTES_PER_CLOSING = 32 * 1024,
 };
 
 /* ---- Lists ---- */
@@ -97,6 +95,7 @@ static void set_state(struct ary_tls_worker *worker, struct ary_tls_connection *
 		return;
 	if (state == ARY_TLS_CLOSING)
 		ary_tls_connection_end_session(connection);
+	ary_tls_connection_charge(connection);
 	unsigned wants = ary_tls_connection_server_wants(connection);
 	if (!watch(worker, &connection->client, ary_tls_connection_client_wants(connection),
 		   true) ||
@@ -120,6 +119,8 @@ static void free_gone(struct ary_tls_worker *worker)
 		struct ary_tls_connection *connection = ary_tls_list_first(gone);
 
 		unlink_from(gone, connection);
+		/* A socket that lingers would stay in the poller. */
+		(void)watch(worker, &connection->client, 0, false);
 		ary_tls_connection_destroy(connection);
 	}
 }
@@ -258,9 +259,9 @@ static void expire(struct ary_tls_worker *worker)
 {
 	const struct ary_tls_list *closing = &worker->lists[ARY_TLS_CLOSING];
 
-	while (closing->count > 0 &&
-	       closing->count > ary_memory_default_cap(ARY_MEMORY_CONNECTIONS) /
-					CAP_BYTES_PER_CLOSING / worker->tls->worker_count)
+	while (closing->count > 0 && closing->count > ary_memory_cap(ARY_MEMORY_CLOSING) /
+							      ARY_TLS_CLOSING_BYTES /
+							      worker->tls->worker_count)
 		move(worker, ary_tls_list_first(closing), ARY_TLS_GONE);
 	for (int state = 0; state < ARY_TLS_GONE; state++) {
 		struct ary_tls_list *list = &worker->lists[state];

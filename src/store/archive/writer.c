@@ -10,12 +10,11 @@
 #include "store/archive/retention.h"
 #include "store/archive/table_private.h"
 
-/* A write buffer leaves most of the memory of jobs to the readers of the merge and the scrub. */
-enum { BUFFER_BYTES = 1 << 20, JOBS_DIVISOR = 16 };
+enum { BUFFER_BYTES = 1 << 20 };
 
 size_t ary_archive_writer_buffer_bytes(void)
 {
-	return (size_t)ary_min_u64(BUFFER_BYTES, ary_memory_cap(ARY_MEMORY_JOBS) / JOBS_DIVISOR);
+	return (size_t)ary_memory_fit(ARY_MEMORY_ARCHIVE, BUFFER_BYTES);
 }
 
 /* Closes and removes the archive file, if it was created. */

@@ -48,7 +48,7 @@ static bool fits_locked(const struct ary_store *store, const struct ary_write *w
 	uint64_t bytes = cache->queued_bytes + write->queue_bytes;
 	if (cache->queued_bytes == 0)
 		return cache->usage.room_bytes > 0;
-	return bytes <= ary_memory_fit(ARY_MEMORY_QUEUE, store->options.queue_bytes_max) &&
+	return bytes <= ary_memory_fit(ARY_MEMORY_CACHE_QUEUE, store->options.queue_bytes_max) &&
 	       bytes * ARY_JSON_ESCAPE_BYTES_MAX <= cache->usage.room_bytes;
 }
 
@@ -122,14 +122,15 @@ bool ary_cache_lacks_room_locked(const struct ary_store *store)
 static void fit_memory(const struct ary_key_memory *memory, struct ary_cache_usage *usage)
 {
 	uint64_t bytes = atomic_load(&memory->bytes);
-	uint64_t room = ary_less_u64(memory->bytes_max + memory->margin_bytes, bytes);
+	uint64_t limit_bytes = ary_memory_limit();
+	uint64_t bytes_max = ary_budgets_keys_bytes(limit_bytes);
+	uint64_t room = ary_less_u64(bytes_max + ary_budgets_margin_bytes(limit_bytes), bytes);
 	/* A key takes less memory than its write's `queue_bytes`; see fits_locked. */
 	if (room < usage->room_bytes / ARY_JSON_ESCAPE_BYTES_MAX)
 		usage->room_bytes = room * ARY_JSON_ESCAPE_BYTES_MAX;
-	if (bytes > memory->bytes_max)
-		usage->excess_bytes =
-			ary_max_u64(usage->excess_bytes,
-				    (usage->live_bytes / bytes + 1) * (bytes - memory->bytes_max));
+	if (bytes > bytes_max)
+		usage->excess_bytes = ary_max_u64(usage->excess_bytes, (usage->live_bytes / bytes +
+									1) * (bytes - bytes_max));
 }
 
 void ary_cache_measure_locked(struct ary_store *store)

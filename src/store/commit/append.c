@@ -217,7 +217,7 @@ static void empty_lines(struct ary_committer *committer)
 
 void ary_append_trim(struct ary_store *store)
 {
-	if (store->committer.lines.capacity > ary_memory_cap(ARY_MEMORY_QUEUE))
+	if (store->committer.lines.capacity > ary_memory_cap(ARY_MEMORY_COMMIT))
 		ary_buf_release(&store->committer.lines);
 }
 

@@ -48,7 +48,6 @@
 #include <inttypes.h>
 
 #include "base/diag.h"
-#include "base/memory/charge.h"
 #include "base/memory/memory.h"
 #include "base/number.h"
 #include "env/latch.h"
@@ -75,10 +74,10 @@ static bool is_empty_locked(const struct ary_store *store) ARY_REQUIRES(&store->
 	return store->queue.writes.count + store->queue.parts.count == 0;
 }
 
-/* The size of a full group. Its lines are longer, by base64 and escapes, and must fit the cap. */
+/* The size of a full group. Its lines are longer, by base64 and escapes. */
 static uint64_t group_bytes_max(const struct ary_store *store)
 {
-	return ary_min_u64(store->options.batch_bytes_max, ary_memory_cap(ARY_MEMORY_QUEUE) / 4);
+	return ary_memory_fit(ARY_MEMORY_GROUP, store->options.batch_bytes_max);
 }
 
 /* Whether enough is queued to wake the commit thread. Normally one write is enough. While the
@@ -112,15 +111,12 @@ void ary_commit_enqueue(struct ary_store *store, struct ary_write *write)
 	ary_mutex_unlock(&store->queue.lock);
 }
 
-/* Whether the queue lacks room for BYTES. A queued write borrows its request's memory, so the cap
- * may be exceeded by one write. Otherwise any small write would keep the largest batch out. Nor
- * does that batch keep small writes out. */
+/* Whether the queue lacks room for BYTES. It needs no cap, because a queued write borrows the
+ * memory of its request. */
 static bool is_full_locked(const struct ary_store *store, uint64_t bytes)
 	ARY_REQUIRES(&store->queue.lock)
 {
-	return store->queue.bytes + bytes > store->options.queue_bytes_max ||
-	       (bytes > ARY_CHARGE_SMALL_BYTES &&
-		store->queue.bytes >= ary_memory_cap(ARY_MEMORY_QUEUE));
+	return store->queue.bytes + bytes > store->options.queue_bytes_max;
 }
 
 /* Adds WRITE to the queue. SHUTDOWN if the store is closing. BUSY if the queue is full

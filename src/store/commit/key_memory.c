@@ -12,6 +12,7 @@
 #include "log/lock_mark.h"
 #include "log/placement_map.h"
 #include "store/core/state.h"
+#include "base/memory/shortage.h"
 
 enum {
 	/* What a key is taken to cost beyond its bytes, until its group is applied. */
@@ -22,15 +23,49 @@ enum {
 
 #define SIZES "keys_bytes=%" PRIu64 " keys_bytes_max=%" PRIu64
 #define REMEDY "delete keys, move some to another shard, or raise the memory limit"
+#define PRESSED_REMEDY "other programs use the memory; stop some, add memory, or delete keys"
+
+static void warn_of_excess(const struct ary_key_memory *memory, uint64_t bytes)
+{
+	ary_diag(ARY_DIAG_WARN, "memory_exceeded", SIZES " hint=\"%s\"", bytes, memory->bytes_max,
+		 "this node may be killed for lack of memory; give it as much as its "
+		 "leader has, or as the store had before, or delete keys");
+}
 
 void ary_key_memory_init(struct ary_store *store)
 {
 	struct ary_key_memory *memory = &store->key_memory;
 
-	memory->bytes_max = ary_budgets_keys_bytes(ary_memory_limit());
-	memory->margin_bytes = ary_budgets_margin_bytes(ary_memory_limit());
+	memory->limit_bytes = ary_memory_limit();
+	memory->bytes_max = ary_budgets_keys_bytes(memory->limit_bytes);
+	memory->margin_bytes = ary_budgets_margin_bytes(memory->limit_bytes);
 	ary_index_confine(store->index, memory->bytes_max + memory->margin_bytes,
 			  memory->margin_bytes);
+}
+
+/* Keys that exceed a lowered limit keep their margins on top. */
+static void follow_limit(struct ary_store *store)
+{
+	struct ary_key_memory *memory = &store->key_memory;
+
+	if (memory->limit_bytes == ary_memory_limit())
+		return;
+	ary_key_memory_init(store);
+	memory->is_full |= memory->excess_bytes > 0;
+	memory->excess_bytes = ary_less_u64(atomic_load(&memory->bytes), memory->bytes_max);
+	if (memory->excess_bytes > 2 * memory->margin_bytes)
+		warn_of_excess(memory, atomic_load(&memory->bytes));
+}
+
+uint64_t ary_key_memory_max(struct ary_store *store)
+{
+	uint64_t limit_bytes = ary_memory_limit(), bytes = atomic_load(&store->key_memory.bytes);
+	uint64_t max = ary_budgets_keys_bytes(limit_bytes), ceiling = ary_memory_keys_ceiling();
+
+	if (limit_bytes == 0)
+		return 0;
+	/* A distant ceiling changes with each sample, and says nothing yet. */
+	return ceiling < bytes + bytes / 4 ? ary_min_u64(ary_max_u64(ceiling, bytes), max) : max;
 }
 
 /* ---- Measuring ---- */
@@ -40,12 +75,10 @@ static void report_change(struct ary_key_memory *memory, uint64_t bytes)
 {
 	if (memory->excess_bytes == 0 && bytes > memory->bytes_max + 2 * memory->margin_bytes) {
 		memory->excess_bytes = bytes - memory->bytes_max;
-		ary_diag(ARY_DIAG_WARN, "memory_exceeded", SIZES " hint=\"%s\"", bytes,
-			 memory->bytes_max,
-			 "this node may be killed for lack of memory; give it as much as its "
-			 "leader has, or as the store had before, or delete keys");
+		warn_of_excess(memory, bytes);
 	} else if ((memory->is_full || memory->excess_bytes > 0) &&
-		   bytes < memory->bytes_max - memory->margin_bytes) {
+		   bytes + memory->margin_bytes <
+			   ary_min_u64(memory->bytes_max, ary_memory_keys_ceiling())) {
 		memory->is_full = false;
 		memory->excess_bytes = 0;
 		ary_diag(ARY_DIAG_INFO, "memory_has_room", SIZES, bytes, memory->bytes_max);
@@ -56,6 +89,7 @@ void ary_key_memory_update(struct ary_store *store)
 {
 	struct ary_key_memory *memory = &store->key_memory;
 
+	follow_limit(store);
 	ary_index_reclaim(store->index);
 	const struct ary_index_usage usage = ary_index_usage(store->index);
 	uint64_t part_bytes = atomic_load(&store->parts.memory_bytes);
@@ -128,37 +162,57 @@ static bool is_recovery(const struct ary_store *store, const struct ary_write *w
 	       (write->if_none_match.kind == ARY_MATCH_ANY || atomic_load(&store->is_restoring));
 }
 
-/* Returns how far FIRST may go beyond `bytes_max`. Half of the margin is for TTLs and renames, and
- * locks also have the other half. A store that was too large from the start has its margin on top.
- * A recovery must bring all of the margin back, into an index that may be less dense. */
-static uint64_t margin_of(const struct ary_store *store, const struct ary_write *first,
-			  const struct growth *growth)
+/* Returns up to which size FIRST may go, if new keys may go up to MAX. Half of the margin is for
+ * TTLs and renames, and locks also have the other half. A store that had EXCESS_BYTES more when MAX
+ * came has its margin on top. A recovery must bring all of the margin back, into an index that may
+ * be less dense. */
+static uint64_t bound_of(const struct ary_store *store, const struct ary_write *first,
+			 const struct growth *growth, uint64_t max, uint64_t excess_bytes)
 {
 	uint64_t bytes = store->key_memory.margin_bytes;
 
 	if (growth->keys > 0)
-		return is_recovery(store, first) ? bytes + bytes / 2 : 0;
-	return store->key_memory.excess_bytes + (growth->has_lock ? bytes : bytes / 2);
+		return max + (is_recovery(store, first) ? bytes + bytes / 2 : 0);
+	return max + excess_bytes + (growth->has_lock ? bytes : bytes / 2);
 }
 
 /* There is only one placement map and one restore flag, so they always fit. */
-static bool is_exempt(const struct ary_store *store, const struct ary_write *first)
+static bool is_exempt(const struct ary_write *first)
 {
-	bool is_own = ary_restoring_is_key(first->key) ||
-		      ary_bytes_equal(first->key, ary_bytes_of(ARY_PLACEMENT_KEY));
-
-	return store->cache != NULL || (is_own && !first->is_batch);
+	return !first->is_batch && (ary_restoring_is_key(first->key) ||
+				    ary_bytes_equal(first->key, ary_bytes_of(ARY_PLACEMENT_KEY)));
 }
 
-static enum ary_status refuse(struct ary_key_memory *memory, struct ary_write *first)
+static enum ary_status refuse(struct ary_key_memory *memory, struct ary_write *first, uint64_t max,
+			      const char *remedy)
 {
 	if (!memory->is_full)
-		ary_diag(ARY_DIAG_WARN, "memory_full", SIZES " hint=\"%s\"",
-			 atomic_load(&memory->bytes), memory->bytes_max,
-			 "new keys are refused; " REMEDY);
+		ary_diag(ARY_DIAG_WARN, "memory_full", SIZES " hint=\"new keys are refused; %s\"",
+			 atomic_load(&memory->bytes), max, remedy);
 	memory->is_full = true;
-	return ary_fail(&first->error, ARY_MEMORY_FULL, "%s; " REMEDY,
-			ary_status_text(ARY_MEMORY_FULL));
+	ary_shortage_note(ARY_SHORTAGE_KEY);
+	return ary_fail(&first->error, ARY_MEMORY_FULL, "%s; %s", ary_status_text(ARY_MEMORY_FULL),
+			remedy);
+}
+
+/* Checks that FIRST, whose GROWTH would take the keys to BYTES, leaves other programs their
+ * memory. */
+static enum ary_status check_ceiling(struct ary_store *store, struct ary_write *first,
+				     const struct growth *growth, uint64_t bytes)
+{
+	struct ary_key_memory *memory = &store->key_memory;
+	uint64_t ceiling = ary_memory_keys_ceiling();
+
+	if (bytes <= ceiling) {
+		memory->pressed_bytes = 0;
+		return ARY_OK;
+	}
+	if (memory->pressed_bytes == 0)
+		memory->pressed_bytes = atomic_load(&memory->bytes);
+	if (is_exempt(first) || bytes <= bound_of(store, first, growth, ceiling,
+						  ary_less_u64(memory->pressed_bytes, ceiling)))
+		return ARY_OK;
+	return refuse(memory, first, ceiling, PRESSED_REMEDY);
 }
 
 enum ary_status ary_key_memory_take(struct ary_store *store, struct ary_append *append,
@@ -177,9 +231,13 @@ enum ary_status ary_key_memory_take(struct ary_store *store, struct ary_append *
 	uint64_t bytes = ary_less_u64(atomic_load(&memory->bytes), append->freed_key_bytes) +
 			 append->key_bytes + growth.bytes;
 
-	if (bytes > memory->bytes_max && !is_exempt(store, first) &&
-	    bytes - memory->bytes_max > margin_of(store, first, &growth))
-		return refuse(memory, first);
-	append->key_bytes += growth.bytes;
-	return ARY_OK;
+	follow_limit(store);
+	if (bytes > memory->bytes_max && store->cache == NULL && !is_exempt(first) &&
+	    bytes > bound_of(store, first, &growth, memory->bytes_max, memory->excess_bytes))
+		return refuse(memory, first, memory->bytes_max, REMEDY);
+	enum ary_status status = check_ceiling(store, first, &growth, bytes);
+
+	if (status == ARY_OK)
+		append->key_bytes += growth.bytes;
+	return status;
 }

@@ -2,8 +2,9 @@
 /* Keeps the memory of the keys within the memory limit (base/memory/budgets.h). That memory is the
  * index, its timers, and the locations of the parts of large values.
  *
- * Only the writes that this node decides are refused, never replay or replication. A cache refuses
- * nothing here, because it evicts.
+ * Only the writes that this node decides are refused, never replay or replication. A cache
+ * evicts at the limit, and refuses nothing there. But it evicts nothing for other programs
+ * (base/memory/neighbors.h), and refuses new keys then.
  *
  * Threads: the commit thread. While it does not run: the thread that opens the store. */
 #ifndef ARY_STORE_COMMIT_KEY_MEMORY_H
@@ -11,8 +12,12 @@
 
 #include "store/commit/append.h"
 
-/* Gives the new, empty index of STORE its share of the limit. */
+/* Gives the index of STORE its share of the limit. */
 void ary_key_memory_init(struct ary_store *store);
+
+/* The memory of keys at which new ones are refused, or a cache evicts; 0: no limit. While other
+ * programs press, it is less than the limit allows. Threads: any. */
+uint64_t ary_key_memory_max(struct ary_store *store);
 
 /* Call this after the index has changed. Defragments and measures it, lets the caps of the buffers
  * follow, and logs if memory becomes short or free again. */

@@ -15,11 +15,7 @@
 #include "store/core/state.h"
 #include "store/core/upload.h"
 
-enum {
-	SHORT_RECORD_BYTES = 16 * 1024,
-	/* An event loop reads without a charge, but at most this fraction of the memory cap. */
-	WARM_DIVISOR = 64,
-};
+enum { SHORT_RECORD_BYTES = 16 * 1024 };
 
 bool ary_listed_ref_segment(struct ary_store *store, struct ary_bytes key, struct ary_entry *entry,
 			    struct ary_segment **segment)
@@ -79,7 +75,7 @@ enum ary_status ary_listed_read(struct ary_segment *segment, struct ary_bytes ke
 				struct ary_value *value, struct ary_error *err)
 {
 	if (entry->location.size > SHORT_RECORD_BYTES && !may_block &&
-	    entry->location.size > ary_memory_cap(ARY_MEMORY_BODIES) / WARM_DIVISOR)
+	    entry->location.size > ary_memory_cap(ARY_MEMORY_WARM_READ))
 		return ary_fail(err, ARY_WOULD_BLOCK, "the record needs a charge");
 	enum ary_status status =
 		ary_store_read_line(segment, &entry->location, may_block, &value->line, err);

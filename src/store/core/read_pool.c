@@ -40,16 +40,17 @@ uint64_t ary_read_pool_feeds_max(void)
 	/* What the buffers grow to for a value of 1 MiB. */
 	enum { FEED_BYTES = 4 * 1024 * 1024 };
 
-	return ary_memory_default_cap(ARY_MEMORY_WATCHERS) / FEED_BYTES;
+	return ary_memory_cap(ARY_MEMORY_FEED_READS) / FEED_BYTES;
 }
 
 /* Each slot needs a thread, and a page also has a MiB or two of text. */
 static size_t slots_max(size_t class)
 {
-	uint64_t cap_mib = ary_memory_cap(ARY_MEMORY_BODIES) >> 20;
 	if (class == ARY_READ_RECORD)
-		return (size_t)ary_min_u64(cap_mib, ARY_READ_SLOTS);
-	uint64_t slots = class == ARY_READ_FEED ? ary_read_pool_feeds_max() : cap_mib / 8;
+		return (size_t)ary_min_u64(ary_memory_cap(ARY_MEMORY_RECORD_READS) >> 20,
+					   ARY_READ_SLOTS);
+	uint64_t slots = class == ARY_READ_FEED ? ary_read_pool_feeds_max()
+						: ary_memory_cap(ARY_MEMORY_PAGE_READS) >> 20;
 	return (size_t)ary_min_u64(ary_max_u64(slots, 1), ARY_READ_BULK_SLOTS);
 }
 

@@ -8,10 +8,6 @@
 /* How many times one call of ary_store_count takes the lock of the index. */
 enum { COUNT_TURNS = 4 };
 
-/* Callers copy the keys of a scan, so it ends once they have this fraction of the memory of jobs.
- * Only keys above the default size limit get there before ARY_SCAN_KEYS_MAX. */
-enum { JOBS_DIVISOR = 3 };
-
 /* Wraps a visitor, so that expired keys are skipped. */
 struct scan {
 	struct ary_store *store;
@@ -99,7 +95,8 @@ enum ary_status ary_store_scan(struct ary_store *store, const struct ary_key_ran
 	struct bounded_scan bounded = {
 		.scan = {.store = store, .visit = visit, .context = context},
 		.scanned = scanned,
-		.key_bytes_max = ary_memory_cap(ARY_MEMORY_JOBS) / JOBS_DIVISOR,
+		/* Only keys above the default size limit get there before ARY_SCAN_KEYS_MAX. */
+		.key_bytes_max = ary_memory_cap(ARY_MEMORY_SCAN_KEYS),
 	};
 	scanned->is_cut = false;
 	scanned->last.size = 0;

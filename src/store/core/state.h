@@ -209,12 +209,14 @@ struct ary_counters {
 /* See store/commit/key_memory.h. */
 struct ary_key_memory {
 	_Atomic uint64_t bytes;
-	uint64_t bytes_max;    /* constant; UINT64_MAX: no limit */
-	uint64_t margin_bytes; /* constant */
 	/* Only for the commit thread. */
-	uint64_t capped_bytes; /* the size for which the caps of the buffers were last set */
-	bool is_full;	       /* a refusal has been logged */
-	uint64_t excess_bytes; /* beyond `bytes_max`, when that was logged; 0: it was not */
+	uint64_t limit_bytes; /* the memory limit for which the next two were set */
+	uint64_t bytes_max;   /* UINT64_MAX: no limit */
+	uint64_t margin_bytes;
+	uint64_t pressed_bytes; /* the size when other programs began to press; 0: they do not */
+	uint64_t capped_bytes;	/* the size for which the caps of the buffers were last set */
+	bool is_full;		/* a refusal has been logged */
+	uint64_t excess_bytes;	/* beyond `bytes_max`, when that was logged; 0: it was not */
 };
 
 struct ary_store {

@@ -13,7 +13,6 @@ enum {
 	GAP_BYTES = 512,
 	GAP_COLD_BYTES = 64 * 1024,
 	BUDGET_BYTES = 64 * 1024 * 1024,
-	JOBS_DIVISOR = 3,
 };
 
 struct ary_read_plan_entry {
@@ -22,8 +21,8 @@ struct ary_read_plan_entry {
 };
 
 static struct ary_budget budget = {.max = BUDGET_BYTES,
-				   .use = ARY_MEMORY_JOBS,
-				   .divisor = JOBS_DIVISOR};
+				   .use = ARY_MEMORY_READ_PLANS,
+				   .has_cap = true};
 
 /* ---- The heap. Unlike a sort, it spreads its work over many calls. ---- */
 

@@ -23,9 +23,6 @@ enum { FINGERPRINT_BYTES = 512 };
  * RADIX_COUNT_MIN numbers, qsort is faster. */
 enum { DIGIT_BITS = 11, DIGITS = 1 << DIGIT_BITS, RADIX_COUNT_MIN = 512 };
 
-/* The sort takes this fraction of the memory of jobs. A block's entries take up to 2 MiB. */
-enum { JOBS_DIVISOR = 16 };
-
 static const struct ary_hash_secret secret;
 
 uint64_t ary_key_index_hash(struct ary_bytes key)
@@ -91,7 +88,7 @@ static size_t partition(uint64_t *numbers, size_t count, uint64_t bit)
 /* NOLINTNEXTLINE(misc-no-recursion): no deeper than that */
 static void sort_from_bit(uint64_t *numbers, size_t count, uint64_t bit)
 {
-	if (count * sizeof(*numbers) <= ary_memory_cap(ARY_MEMORY_JOBS) / JOBS_DIVISOR) {
+	if (count * sizeof(*numbers) <= ary_memory_cap(ARY_MEMORY_KEY_INDEX)) {
 		sort_with_copy(numbers, count);
 	} else if (bit != 0) {
 		size_t lower = partition(numbers, count, bit);

@@ -9,8 +9,7 @@
 
 uint64_t ary_importer_base_bytes(void)
 {
-	return ary_min_u64(ARY_IMPORTER_BASE_BYTES,
-			   ary_memory_cap(ARY_MEMORY_BODIES) / ARY_IMPORTER_BASE_DIVISOR);
+	return ary_memory_fit(ARY_MEMORY_IMPORT, ARY_IMPORTER_BASE_BYTES);
 }
 
 enum ary_status ary_importer_charge(struct ary_importer *importer, uint64_t bytes,

@@ -43,8 +43,8 @@
 #include "store/store.h"
 
 /* The bytes that every importer charges to its memory budget, for writes in flight and short
- * lines. They are at most this fraction of the cap of the bodies. */
-enum { ARY_IMPORTER_BASE_BYTES = 4 * 1024 * 1024, ARY_IMPORTER_BASE_DIVISOR = 8 };
+ * lines. */
+enum { ARY_IMPORTER_BASE_BYTES = 4 * 1024 * 1024 };
 
 /* ARY_IMPORTER_BASE_BYTES, or less while memory is short. An importer that opens then has fewer
  * writes in flight. */

@@ -203,9 +203,7 @@ static enum ary_status write_uncommitted(struct ary_store *store, const struct a
 static enum ary_status write_entries(struct ary_store *store, struct ary_append *append,
 				     struct ary_bytes lines, struct ary_error *err)
 {
-	/* A copy saves a system call, but may take only this fraction of the cap. */
-	enum { COPY_DIVISOR = 16 };
-	if (lines.size > ary_memory_cap(ARY_MEMORY_PEERS) / COPY_DIVISOR)
+	if (lines.size > ary_memory_cap(ARY_MEMORY_RAFT_COPY))
 		return ary_append_write_with(store, append, lines, err);
 	if (ary_buf_append(&store->committer.lines, lines))
 		return write_uncommitted(store, append, err);

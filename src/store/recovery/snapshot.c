@@ -51,7 +51,7 @@ struct writer {
 static void append(struct writer *writer, struct ary_buf *out, const void *data, size_t size)
 {
 	/* The footer grows with the large values. SNAPSHOT is only a cache, so it may fail. */
-	bool fits = out->size + size <= ary_memory_cap(ARY_MEMORY_JOBS);
+	bool fits = out->size + size <= ary_memory_cap(ARY_MEMORY_SNAPSHOT);
 	if (writer->status == ARY_OK &&
 	    (!fits || !ary_buf_append(out, (struct ary_bytes){data, size})))
 		writer->status = ary_fail(&writer->err, ARY_NO_MEMORY,

@@ -15,19 +15,6 @@
 
 enum { MIB = 1024 * 1024, UPLOADS = 5 };
 
-/* The budget of requests is then about 10 MiB. With two event loops, the one that runs late would
- * have the youngest connections, whenever they were opened. */
-static int setup(void **state)
-{
-	static const char *const options[] = {"--memory-bytes=16M", "--durability=never",
-					      "--threads=1", NULL};
-
-	*state = rest_start(options);
-	return 0;
-}
-
-GROUP(setup, rest_teardown);
-
 static void add(struct ary_buf *text, const char *words, size_t count)
 {
 	for (size_t i = 0; i < count; i++)
@@ -88,6 +75,24 @@ static long ask(struct rest *rest, const char *method, const char *target, struc
 	ary_buf_release(&body);
 	return status;
 }
+
+/* Beside these keys, the budget of requests is about 10 MiB. With two event loops, the one that
+ * runs late would have the youngest connections, whenever they were opened. */
+static int setup(void **state)
+{
+	static const char *const options[] = {"--memory-bytes=16M", "--durability=never",
+					      "--threads=1", NULL};
+	struct ary_buf text = {0};
+
+	*state = rest_start(options);
+	for (int i = 0; i < 3100; i++)
+		assert_true(ary_buf_printf(
+			&text, "{\"cmd\":\"Set\",\"key\":\"%01000d\",\"value\":\"\"}\n", i));
+	assert_int_equal(ask(*state, "POST", "/changes", text), 200);
+	return 0;
+}
+
+GROUP(setup, rest_teardown);
 
 /* Lets uploads that send nothing hold a MiB each. */
 static void hold(struct rest *rest, int fds[UPLOADS])
@@ -202,7 +207,7 @@ TEST(posted_change_line_of_4_mib_is_accepted_and_of_8_mib_gets_503)
 /* The server reads nothing during a long poll, so the rest stays in its TCP buffers. */
 TEST(newest_connection_is_closed_when_many_clients_fill_their_tcp_buffers)
 {
-	enum { CLIENTS = 90 };
+	enum { CLIENTS = 300 };
 	static const char request[128 * 1024] = "GET /keys/polled HTTP/1.1\r\nHost: 127.0.0.1\r\n"
 						"Prefer: wait=60\r\nIf-None-Match: *\r\n\r\n";
 	struct rest *rest = *state;

@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: the least limit of the host, the process's cgroup and its ancestors is found, with
  * cgroup v1 and v2, on a host and in a container. Swap counts as far as it is granted. A damaged
- * file never raises the limit above the host's memory. */
+ * file never raises the limit above the host's memory. What the kernel can reclaim is available. */
 /* Tier: asan */
 #include "env/cgroup.h"
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
+#include <sys/sysinfo.h>
 
 #include "lib/test.h"
 #include "lib/tmpdir.h"
@@ -67,9 +69,81 @@ TEST(host_limits_apply_without_cgroups)
 	put("proc/sys/vm/swappiness", "60\n");
 	EXPECT(4100, 100, UINT64_MAX);
 	assert_false(ary_cgroup_read_limits(root.path).is_confined);
-	put("proc/meminfo", "");
-	EXPECT(0, 0, UINT64_MAX);
 	assert_true(ary_cgroup_read_limits("").memory_bytes > 0);
+}
+
+#define EXPECT_AVAILABLE(whole_mib, available_mib) \
+	do { \
+		struct ary_cgroup_memory found; \
+		assert_true(ary_cgroup_read_memory(root.path, &found)); \
+		assert_int_equal(found.whole_bytes, MIB * (whole_mib)); \
+		assert_int_equal(found.available_bytes, MIB * (available_mib)); \
+	} while (0)
+
+#define MEMINFO \
+	"MemTotal: 4096000 kB\nMemAvailable: 1024000 kB\nSwapTotal: 102400 kB\nSwapFree: 51200 kB\n"
+
+TEST(host_without_meminfo_has_the_total_of_sysinfo_and_nothing_known_to_be_available)
+{
+	struct sysinfo info;
+
+	assert_int_equal(sysinfo(&info), 0);
+	put("proc/meminfo", "");
+	assert_int_equal(ary_cgroup_read_limits(root.path).memory_bytes,
+			 (uint64_t)info.totalram * info.mem_unit);
+	EXPECT_AVAILABLE(0, 0);
+}
+
+TEST(v2_available_memory_is_that_of_the_tightest_level_with_its_caches_and_swap)
+{
+	put("proc/meminfo", MEMINFO);
+	put("proc/self/mountinfo", MOUNTS_V2);
+	put("proc/self/cgroup", "0::/pod/own\n");
+	put("cg/pod/own/memory.max", "max\n");
+	EXPECT_AVAILABLE(4000, 1000);
+	put("cg/pod/own/memory.max", "268435456\n");
+	put("cg/pod/own/memory.current", "268435456\n");
+	put("cg/pod/own/memory.stat", "inactive_file 10485760\nactive_file 20971520\n"
+				      "slab_reclaimable 1048576\nshmem 99999999\n");
+	EXPECT_AVAILABLE(256, 31);
+	put("cg/pod/memory.max", "536870912\n");
+	put("cg/pod/memory.current", "524288000\n");
+	EXPECT_AVAILABLE(512, 12);
+	put("proc/sys/vm/swappiness", "60\n");
+	EXPECT_AVAILABLE(562, 62);
+	put("cg/pod/own/memory.swap.max", "10485760\n");
+	put("cg/pod/own/memory.swap.current", "4194304\n");
+	EXPECT_AVAILABLE(518, 18);
+}
+
+TEST(v1_available_memory_is_the_limit_less_anonymous_and_shared_memory)
+{
+	put("proc/meminfo", MEMINFO);
+	put("proc/self/mountinfo", "33 22 0:29 / /mem ro - cgroup cgroup rw,memory\n");
+	put("proc/self/cgroup", "4:memory:/own\n");
+	put("mem/own/memory.stat", "hierarchical_memory_limit 67108864\ntotal_cache 99999999\n"
+				   "total_rss_huge 1\ntotal_rss 41943040\ntotal_shmem 4194304\n");
+	EXPECT_AVAILABLE(64, 20);
+}
+
+TEST(own_memory_includes_swap)
+{
+	put("proc/self/status", "RssAnon:\t    2048 kB\nRssFile:\t 9 kB\nVmSwap:\t1024 kB\n");
+	assert_int_equal(ary_cgroup_read_own_bytes(root.path), 3 * MIB);
+}
+
+TEST(reading_without_descriptors_fails_and_does_not_lift_the_limit)
+{
+	struct ary_cgroup_memory found;
+	struct rlimit before;
+
+	assert_int_equal(getrlimit(RLIMIT_NOFILE, &before), 0);
+	assert_int_equal(setrlimit(RLIMIT_NOFILE, &(struct rlimit){0, before.rlim_max}), 0);
+	bool is_read = ary_cgroup_read_memory(root.path, &found);
+
+	assert_int_equal(setrlimit(RLIMIT_NOFILE, &before), 0);
+	assert_false(is_read);
+	assert_true(ary_cgroup_read_memory(root.path, &found));
 }
 
 TEST(v2_takes_the_least_limit_of_all_ancestors)

@@ -92,7 +92,7 @@ TEST(waiting_memory_reservation_precedes_new_ones_or_times_out)
 
 TEST(memory_reservation_is_granted_without_free_memory_if_request_bodies_have_no_cap)
 {
-	ary_memory_set_limit(64 * MIB, 1U << ARY_MEMORY_BODIES);
+	ary_memory_set_limit(64 * MIB, ARY_MEMORY_OPTION_FLIGHT);
 	assert_true(is_granted(MIB, ARY_CLAIM_AT_ONCE));
 	ary_memory_set_limit(1024 * MIB, 0);
 	assert_true(is_granted(MIB, ARY_CLAIM_AT_ONCE));

@@ -234,3 +234,30 @@ TEST(half_closed_peer_is_kept_while_it_awaits_a_response)
 	assert_true(is_shut_down(&model));
 	drop(&model);
 }
+
+TEST(hastening_ends_the_oldest_stalled_bodies_and_spares_streams_and_progress)
+{
+	struct ary_deadline_choice choice = {ARY_DEADLINE_BODY, 0, 1000, 1};
+	struct ary_deadlines deadlines;
+	struct model models[5];
+
+	ary_deadlines_init(&deadlines, &long_lengths);
+	for (size_t i = 0; i < 5; i++) {
+		make(&models[i]);
+		ary_deadline_set(&deadlines, &models[i].deadline, ARY_DEADLINE_BODY, i * 100);
+	}
+	models[0].deadline.keeps_output = true;
+	models[1].deadline.progress_ms = 900;
+	assert_int_equal(ary_deadlines_hasten(&deadlines, choice, 1199), 0);
+	assert_int_equal(ary_deadlines_hasten(&deadlines, choice, 1400), 1);
+	choice = (struct ary_deadline_choice){ARY_DEADLINE_BODY, 1200, 0, 5};
+	assert_int_equal(ary_deadlines_hasten(&deadlines, choice, 1400), 1);
+	for (size_t i = 0; i < 5; i++) {
+		char byte;
+
+		assert_int_equal(recv(models[i].far_end, &byte, 1, MSG_DONTWAIT) == 0,
+				 i == 1 || i == 2);
+		close(models[i].far_end);
+		close(models[i].deadline.fd);
+	}
+}

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: if no slot is free, a newcomer evicts the connection of any loop that has been idle for
- * longest, but none that is busy or has been idle for less than five seconds. */
+ * longest, but none that is busy or has been idle for less than five seconds. Waiters leave a
+ * reserve. Memory refuses a connection only if no room is left. */
 /* Tier: asan */
 #include "http/slots.h"
 
@@ -9,8 +10,10 @@
 
 #include "base/memory/memory.h"
 #include "lib/test.h"
+#include "base/memory/clients.h"
+#include "base/memory/shortage.h"
 
-enum { SLOTS = 3, CONNECTIONS = 6, LOOPS = 2 };
+enum { SLOTS = 3, CONNECTIONS = 6, LOOPS = 2, KIB = 1024, MIB = 1024 * KIB };
 
 static struct ary_slots all;
 static struct ary_loop_slots loops[LOOPS];
@@ -41,6 +44,8 @@ static void end(void)
 		close(clients[i]);
 	}
 	assert_int_equal(ary_budget_used(&all.used), 0);
+	assert_int_equal(ary_budget_used(&all.waiters), 0);
+	assert_int_equal(ary_clients_bytes(), 0);
 	assert_true(TAILQ_EMPTY(&all.evictable));
 	ary_slots_release(&all);
 }
@@ -116,28 +121,104 @@ TEST(new_connection_takes_a_free_slot_without_evicting_an_idle_one)
 	end();
 }
 
-TEST(lower_memory_limit_evicts_idle_connections_and_leaves_room_for_probes)
+static bool waits(int i)
 {
+	return is_served(i) && ary_slot_wait(&all, &slots[i], 100, 0);
+}
+
+TEST(waiters_may_have_all_slots_and_others_get_in_by_the_reserve)
+{
+	begin();
+	ary_slots_configure(&all, 4, (struct ary_slot_costs){0});
+	assert_false(is_served(3));
+	assert_true(waits(0) && waits(1) && waits(2));
+	assert_false(ary_slots_are_crowded(&all));
+	assert_true(is_served(3) && is_served(4));
+	assert_true(ary_slots_are_crowded(&all));
+	assert_false(waits(3) || is_served(5));
+	ary_slot_idle(&loops[0], &slots[0], 0);
+	assert_true(waits(3));
+	end();
+}
+
+TEST(without_a_surplus_waiters_leave_an_eighth_of_the_slots)
+{
+	ary_slots_init(&all, 16);
+	ary_slots_configure(&all, 0, (struct ary_slot_costs){0});
+	assert_int_equal(all.waiters.max, 14);
+	ary_slots_release(&all);
+}
+
+/* Leaves ROOM_BYTES of a full 64 MiB. Each new connection takes a MiB, and there are 10 others. */
+static void make_short(uint64_t room_bytes, uint32_t *charge)
+{
+	ary_memory_set_limit(64 * MIB, 0);
+	(void)ary_memory_set_index_bytes(33 * MIB);
+	all.used.max = 100;
+	ary_slots_configure(&all, 64, (struct ary_slot_costs){.connection_bytes = MIB});
+	ary_budget_charge(&all.used, 10);
+	ary_clients_charge(charge, ary_clients_room() - room_bytes);
+}
+
+static void end_short(uint32_t *charge)
+{
+	ary_budget_give(&all.used, 10);
+	ary_clients_charge(charge, 0);
+	ary_memory_set_limit(0, 0);
+	end();
+}
+
+TEST(connection_is_refused_for_memory_only_without_room_and_without_its_option)
+{
+	uint64_t before = ary_shortage_count(ARY_SHORTAGE_CONNECTION);
+	uint32_t charge = 0;
+
+	begin();
+	make_short(1, &charge);
+	assert_int_equal(ary_slots_accepted_max(&all), UINT64_MAX);
+	assert_true(is_served(3) && ary_slots_are_crowded(&all));
+	ary_clients_charge(&charge, charge + 1);
+	assert_false(is_served(4));
+	assert_int_equal(ary_shortage_count(ARY_SHORTAGE_CONNECTION), before + 1);
+	assert_int_equal(ary_slots_max(&all), 14);
+	assert_int_equal(ary_slots_accepted_max(&all), 14 + 16);
+	ary_memory_set_limit(64 * MIB, ARY_MEMORY_OPTION_CONNECTIONS);
+	(void)ary_memory_set_index_bytes(33 * MIB);
+	assert_true(is_served(4) && !ary_slots_are_crowded(&all));
+	end_short(&charge);
+}
+
+TEST(short_memory_evicts_idle_connections_and_no_busy_one)
+{
+	uint32_t charge = 0;
+
 	begin();
 	advance(0, 6000);
 	assert_true(is_served(0));
+	make_short(2 * MIB, &charge);
 	ary_slots_fit_memory(&all);
-	assert_false(ary_slots_are_crowded(&all) || is_closed(1));
-	assert_int_equal(ary_slots_accepted_max(&all), UINT64_MAX);
-	ary_memory_set_limit(64 << 20, 0);
-	(void)ary_memory_set_index_bytes(33 << 20);
-	all.used.max = 100;
-	ary_budget_follow(&all.used, ARY_MEMORY_CONNECTIONS,
-			  (unsigned)ary_memory_cap(ARY_MEMORY_CONNECTIONS) / 8);
-	ary_budget_charge(&all.used, 7 - SLOTS);
+	assert_false(is_closed(1));
+	ary_clients_charge(&charge, charge + 1);
 	ary_slots_fit_memory(&all);
-	assert_true(is_closed(1));
-	assert_false(ary_slots_are_crowded(&all) || is_closed(0) || is_closed(2));
-	assert_int_equal(ary_slots_accepted_max(&all), 8 + 2);
-	ary_budget_charge(&all.used, 14);
-	assert_true(ary_slots_are_crowded(&all));
-	assert_int_equal(ary_slots_accepted_max(&all), 20 + 2);
-	ary_budget_give(&all.used, 21 - SLOTS);
-	ary_memory_set_limit(0, 0);
-	end();
+	assert_true(is_closed(1) && is_closed(2) && !is_closed(0));
+	end_short(&charge);
+}
+
+TEST(waiter_is_charged_little_and_stays_open_after_its_response_only_with_much_room)
+{
+	uint32_t charge = 0;
+
+	begin();
+	make_short(6 * MIB, &charge);
+	for (int i = 0; i < 3; i++)
+		ary_clients_charge(&slots[i].charged_bytes, MIB);
+	slots[2].has_replied = true;
+	assert_true(waits(0) && waits(1) && waits(2));
+	assert_in_range(ary_clients_bytes(), MIB + 20 * KIB, MIB + 21 * KIB);
+	assert_true(ary_slot_wake(&all, &slots[0]));
+	assert_int_equal(slots[0].charged_bytes, MIB);
+	ary_clients_charge(&charge, 2 * MIB);
+	assert_false(ary_slot_wake(&all, &slots[1]));
+	assert_true(ary_slot_wake(&all, &slots[2]));
+	end_short(&charge);
 }

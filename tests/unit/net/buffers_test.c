@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: while memory is short, the kernel holds little for a peer that does not read, also with
- * --connections-max. A distant client gets a larger window. Ample memory changes nothing.
- * Stalled clients beyond their share are reset, the youngest first. */
+ * --connections-max. A distant client gets a larger window. Ample memory changes nothing. */
 /* Tier: asan */
 #include "net/buffers.h"
 
@@ -9,18 +8,16 @@
 #include <sys/socket.h>
 
 #include "base/memory/memory.h"
-#include "env/thread.h"
 #include "lib/http/wire.h"
 #include "lib/test.h"
 #include "net/socket.h"
-#include "net/stalled.h"
 
 enum { KIB = 1024 };
 
 static int make_short(void **state)
 {
 	(void)state;
-	ary_memory_set_limit(64 << 20, 1U << ARY_MEMORY_CONNECTIONS);
+	ary_memory_set_limit(64 << 20, ARY_MEMORY_OPTION_CONNECTIONS);
 	(void)ary_memory_set_index_bytes(33 << 20);
 	return 0;
 }
@@ -64,7 +61,6 @@ TEST(bounded_socket_pair_buffers_about_one_tls_record)
 struct link {
 	int client;
 	int fd;
-	struct ary_tracked_socket tracked;
 };
 
 static void open_link(struct link *link)
@@ -81,12 +77,10 @@ static void open_link(struct link *link)
 	ary_net_close(listen_fd);
 	ary_buffers_bound_tcp(link->client);
 	ary_buffers_bound_tcp(link->fd);
-	ary_stalled_track(&link->tracked, link->fd);
 }
 
 static void close_link(struct link *link)
 {
-	ary_stalled_untrack(&link->tracked);
 	wire_close(link->client);
 	ary_net_close(link->fd);
 }
@@ -99,41 +93,4 @@ TEST(tcp_connection_buffers_at_most_600_kib_and_keeps_window_scaling)
 	assert_in_range(fill(link.fd), 1, 600 * KIB);
 	assert_int_not_equal(ary_net_tcp_info(link.fd).tcpi_rcv_wscale, 0);
 	close_link(&link);
-}
-
-static void await_stall(int fd)
-{
-	while (ary_net_tcp_info(fd).tcpi_last_data_sent < ARY_STALLED_MS ||
-	       ary_net_tcp_info(fd).tcpi_last_data_recv < ARY_STALLED_MS)
-		ary_thread_sleep(10);
-}
-
-TEST(stalled_clients_are_reset_when_their_buffers_exceed_the_memory_cap)
-{
-	enum { COUNT = 100 };
-	static char unread[1024 * KIB];
-	struct link links[COUNT], idle;
-	size_t kept_bytes = 0;
-
-	for (int i = 0; i < COUNT; i++) {
-		open_link(&links[i]);
-		(void)fill(links[i].client);
-	}
-	open_link(&idle);
-	await_stall(idle.fd);
-	for (int i = 0; i < COUNT; i++)
-		await_stall(links[i].fd);
-	assert_int_equal(ary_stalled_evict(0), 0); /* --connections-max wins */
-	ary_memory_set_limit(64 << 20, 0);
-	(void)ary_memory_set_index_bytes(33 << 20);
-	assert_in_range(ary_stalled_evict(0), 1, COUNT - 1);
-	assert_false(ary_net_has_peer_closed(links[0].fd) || ary_net_has_peer_closed(idle.fd));
-	for (int i = 0; i < COUNT; i++) {
-		ssize_t got = recv(links[i].fd, unread, sizeof(unread), MSG_PEEK);
-
-		kept_bytes += got > 0 ? (size_t)got : 0;
-		close_link(&links[i]);
-	}
-	assert_in_range(kept_bytes, 1, 1024 * KIB);
-	close_link(&idle);
 }

@@ -25,7 +25,8 @@ static void add(struct ary_external_sort *sort, struct value value)
 	snprintf(text, sizeof(text), "%08u", value.key);
 	assert_int_equal(ary_external_sort_add(sort, key, &value, NULL), ARY_OK);
 	assert_true(sort->records.size <= KEY_BYTES_MAX ||
-		    sort->records.size - KEY_BYTES_MAX <= ary_memory_cap(ARY_MEMORY_JOBS));
+		    sort->records.size - KEY_BYTES_MAX <=
+			    ary_memory_fit(ARY_MEMORY_EXPORT_SORT, ARY_EXTERNAL_SORT_BYTES));
 }
 
 static enum ary_status expect_next(void *context, const void *bytes)
@@ -56,4 +57,19 @@ TEST(sort_yields_the_last_value_per_key_in_order_in_memory_or_from_disk)
 		assert_int_equal(count, KEYS);
 		ary_external_sort_release(&sort);
 	}
+}
+
+TEST(sort_without_a_memory_limit_goes_to_disk_beyond_16_mib)
+{
+	static const uint8_t key[1024];
+	struct ary_external_sort sort = {.value_bytes = 1};
+	size_t count = 0;
+
+	ary_memory_set_limit(0, 0);
+	for (; !sort.has_file && count < 20000; count++)
+		assert_int_equal(ary_external_sort_add(&sort, (struct ary_bytes){key, sizeof(key)},
+						       key, NULL),
+				 ARY_OK);
+	assert_in_range(count, 15 * 1024, 16 * 1024);
+	ary_external_sort_release(&sort);
 }

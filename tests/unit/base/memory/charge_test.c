@@ -43,7 +43,7 @@ TEST(small_request_is_admitted_when_the_budget_is_full)
 
 	ary_memory_set_limit(64 * MIB, 0);
 	ary_budget_init(&budget, 256 * MIB);
-	ary_budget_follow(&budget, ARY_MEMORY_BODIES, 1);
+	ary_budget_follow(&budget, ARY_MEMORY_BODIES);
 	ary_budget_charge(&budget, ary_budget_max(&budget));
 	assert_int_equal(ary_charge_raise(&charge, ARY_CHARGE_SMALL_BYTES, NULL), ARY_OK);
 	assert_int_equal(ary_charge_raise(&charge, ARY_CHARGE_SMALL_BYTES + 1, NULL), ARY_BUSY);

@@ -23,12 +23,12 @@
 #include "env/thread.h"
 #include "lib/http/stub.h"
 #include "lib/test.h"
+#include "base/memory/clients.h"
 
 enum { TIMEOUT_MS = 20000, LONG_BYTES = 3000000 };
 
 /* What the test says about the other store, and what that has got. */
 struct scene {
-	struct ary_budget slots;
 	struct ary_upstream *upstream;
 	struct stub *stub;
 	struct ary_mutex lock;
@@ -61,15 +61,13 @@ static void begin(struct scene *scene)
 	ary_mutex_init(&scene->lock);
 	ary_cond_init(&scene->woken);
 	scene->stub = stub_start(answer, scene);
-	ary_budget_init(&scene->slots, 1000);
-	ary_budget_follow(&scene->slots, ARY_MEMORY_CONNECTIONS, 65536);
-	assert_int_equal(ary_upstream_start(&scene->slots, &scene->upstream, NULL), ARY_OK);
+	assert_int_equal(ary_upstream_start(&scene->upstream, NULL), ARY_OK);
 }
 
 static void end(struct scene *scene)
 {
 	ary_upstream_stop(scene->upstream);
-	assert_int_equal(ary_budget_used(&scene->slots), 0);
+	assert_int_equal(ary_clients_bytes(), 0);
 	stub_end(scene->stub);
 	ary_cond_release(&scene->woken);
 	ary_mutex_release(&scene->lock);
@@ -381,7 +379,7 @@ TEST(long_response_arrives_in_64_kib_parts_and_counts_against_a_cap_on_low_memor
 		carry(&scene, outgoing);
 		assert_int_equal(outgoing->status, 200);
 		assert_true(outgoing->body.size <= 64 * 1024);
-		assert_true(size > 0 || ary_budget_used(&scene.slots) == 1);
+		assert_true(size > 0 || ary_clients_bytes() >= ARY_UPSTREAM_TRANSFER_BYTES);
 		size += outgoing->body.size;
 	} while (!outgoing->is_done);
 	assert_int_equal(outgoing->error.status, ARY_OK);

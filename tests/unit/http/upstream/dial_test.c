@@ -155,11 +155,9 @@ static bool get_proxied(const char *url, uint64_t timeout_ms)
 {
 	struct ary_upstream *upstream;
 	struct ary_wait_group pending;
-	struct ary_budget slots;
 
-	ary_budget_init(&slots, 1);
 	ary_wait_group_init(&pending);
-	assert_int_equal(ary_upstream_start(&slots, &upstream, NULL), ARY_OK);
+	assert_int_equal(ary_upstream_start(&upstream, NULL), ARY_OK);
 	struct ary_upstream_request *request = upstream->create(upstream);
 	assert_true(ary_buf_printf(&request->url, "%s%c", url, 0));
 	assert_true(ary_buf_printf(&request->target, "/%c", 0));

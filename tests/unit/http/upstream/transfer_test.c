@@ -56,13 +56,11 @@ static int count_refused(bool is_endless)
 {
 	const struct ary_address address = {.host = "127.0.0.1"};
 	struct burst burst;
-	struct ary_budget slots;
 	int listen_fd, refused = 0;
 
-	ary_budget_init(&slots, 1);
 	ary_wait_group_init(&burst.pending);
 	assert_int_equal(ary_net_listen(&address, &listen_fd, &burst.bound, NULL), ARY_OK);
-	assert_int_equal(ary_upstream_start(&slots, &burst.upstream, NULL), ARY_OK);
+	assert_int_equal(ary_upstream_start(&burst.upstream, NULL), ARY_OK);
 	for (int i = 0; i < REQUESTS; i++) {
 		burst.requests[i] = make_request(&burst, leave);
 		burst.requests[i]->is_endless = is_endless;

@@ -297,7 +297,7 @@ static void start(struct fixture *fixture)
 	store_test_open(&fixture->store);
 	ary_budget_init(&fixture->slots, CLIENTS * 16);
 	ary_budget_init(&fixture->flight_bytes, UINT64_C(1) << 30);
-	ary_budget_follow(&fixture->flight_bytes, ARY_MEMORY_BODIES, 1);
+	ary_budget_follow(&fixture->flight_bytes, ARY_MEMORY_BODIES);
 	assert_int_equal(ary_watchers_start(&options, &fixture->watchers, NULL), ARY_OK);
 }
 
@@ -522,7 +522,7 @@ TEST(write_wakes_all_long_polls_of_its_key_even_if_it_precedes_the_wait)
 		if (is_early)
 			store_test_set(&fixture->store, name, "1");
 		for (int j = 0; j < 2; j++)
-			ary_watchers_await_key(fixture->watchers, &waits[j], &calls[j], -1);
+			ary_watchers_await_key(fixture->watchers, &waits[j], &calls[j], -1, NULL);
 		if (!is_early)
 			store_test_set(&fixture->store, name, "2");
 		expect_wakes(2 * i + 2);
@@ -546,7 +546,7 @@ TEST(long_poll_returns_at_once_when_out_of_memory)
 	call->long_poll.store = fixture->store.store;
 	call->long_poll.until_ms = UINT64_MAX / 2;
 	ary_alloc_fail_at(1, true);
-	ary_watchers_await_key(fixture->watchers, &wait, call, -1);
+	ary_watchers_await_key(fixture->watchers, &wait, call, -1, NULL);
 	expect_wakes(1);
 	ary_alloc_fail_at(0, false);
 	assert_true(call->long_poll.until_ms <= ary_monotonic_ms(ary_env_posix()));
@@ -565,35 +565,4 @@ TEST(watcher_state_matches_the_store_at_each_progress_mark_on_low_memory)
 	ary_memory_set_limit(16 << 20, 0);
 	run_at_random();
 	ary_memory_set_limit(0, 0);
-}
-
-TEST(excess_watchers_are_disconnected_when_the_memory_limit_drops)
-{
-	struct fixture *fixture = ary_alloc(sizeof(*fixture));
-	int served = 0;
-
-	start(fixture);
-	ary_budget_follow(&fixture->slots, ARY_MEMORY_WATCHERS, 1 << 20);
-	write_some(fixture);
-	for (int i = 0; i < CLIENTS; i++) {
-		fixture->clients[i].prefix = "";
-		enter(fixture, &fixture->clients[i]);
-	}
-	catch_up(fixture);
-	ary_memory_set_limit(64 << 20, 0);
-	(void)ary_memory_set_index_bytes(33 << 20);
-	write_some(fixture);
-	for (int i = 0; i < CLIENTS; i++) {
-		struct client *client = &fixture->clients[i];
-
-		while (client->mark < fixture->writes[1].seq && take(fixture, client, LINE_BYTES))
-			ary_thread_sleep(1);
-		served += client->mark == fixture->writes[1].seq;
-	}
-	assert_int_equal(served, ary_budget_max(&fixture->slots) + ARY_CHANGES_RESERVE);
-	ary_memory_set_limit(0, 0);
-	for (int i = 0; i < CLIENTS; i++)
-		leave(&fixture->clients[i]);
-	stop(fixture);
-	free(fixture);
 }

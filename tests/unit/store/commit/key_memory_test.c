@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: at the memory limit only new keys are refused, until keys are deleted. TTLs and locks
- * have a margin, which ends too. Replay is never refused, and a cache evicts instead. */
+ * have a margin, which ends too. Replay is never refused, and a cache evicts instead. The same
+ * holds for a limit that changes, and for the pressure of other programs, which evicts nothing. */
 /* Tier: tsan */
 #include <stdio.h>
 
@@ -28,6 +29,7 @@ static int teardown(void **state)
 {
 	(void)state;
 	store_test_end(&test);
+	ary_memory_set_keys_ceiling(UINT64_MAX);
 	ary_memory_set_limit(0, 0);
 	return 0;
 }
@@ -173,4 +175,62 @@ TEST(cache_at_the_memory_limit_evicts_its_oldest_keys)
 	assert_true(store_test_stats(&test).memory_keys_bytes > KEYS_BYTES * 9 / 10);
 	store_test_expect(&test, name(0), NULL);
 	store_test_expect(&test, name(WRITES_MAX - 1), "1");
+}
+
+/* Returns how many locks fit. */
+static int fill_with_locks(int first)
+{
+	struct ary_buf meta = {0};
+
+	assert_int_equal(ary_lock_mark_add(ary_bytes_of(""), &meta, NULL), ARY_OK);
+	int end = fill(first, (struct ary_write){.ttl_ms = HOUR_MS,
+						 .attributes.meta = ary_buf_view(&meta)});
+
+	ary_buf_release(&meta);
+	return end - first;
+}
+
+TEST(raised_limit_admits_keys_and_lowered_limit_keeps_the_margin_for_locks)
+{
+	int count = open_full();
+
+	ary_memory_change_limit(2 * LIMIT);
+	assert_int_equal(store_test_stats(&test).memory_keys_bytes_max, 2 * KEYS_BYTES);
+	count = fill(count, (struct ary_write){.op = ARY_WRITE_SET});
+	expect_bytes(2 * KEYS_BYTES);
+	ary_memory_change_limit(LIMIT);
+	assert_int_equal(fill(count, (struct ary_write){.op = ARY_WRITE_SET}), count);
+	assert_true(fill_with_locks(count) > 0);
+	expect_bytes(2 * KEYS_BYTES + MARGIN);
+}
+
+static void expect_pressure_refuses_only_new_keys(void)
+{
+	store_test_open(&test);
+	ary_memory_set_keys_ceiling(KEYS_BYTES / 2);
+	assert_int_equal(store_test_stats(&test).memory_keys_bytes_max, KEYS_BYTES);
+	int count = fill(0, (struct ary_write){.op = ARY_WRITE_SET});
+
+	expect_bytes(KEYS_BYTES / 2);
+	assert_in_range(store_test_stats(&test).memory_keys_bytes_max, 1, KEYS_BYTES / 2 + 2048);
+	ary_memory_set_keys_ceiling(0);
+	store_test_set(&test, name(1), "2");
+	int locks = fill_with_locks(count);
+
+	expect_bytes(KEYS_BYTES / 2 + MARGIN);
+	assert_int_equal(store_test_stats(&test).keys, count + locks);
+	ary_memory_set_keys_ceiling(UINT64_MAX);
+	store_test_set(&test, name(WRITES_MAX), "1");
+}
+
+TEST(pressure_of_other_programs_refuses_new_keys_and_keeps_the_margin_for_locks)
+{
+	expect_pressure_refuses_only_new_keys();
+}
+
+TEST(pressure_of_other_programs_evicts_nothing_from_a_cache)
+{
+	test.options.cache_bytes = 1 << 30;
+	test.options.history_ms = 0;
+	expect_pressure_refuses_only_new_keys();
 }

@@ -252,7 +252,7 @@ TEST(full_write_queue_returns_busy_and_accepts_writes_once_drained)
 	hold_release(&sync);
 }
 
-TEST(a_queue_at_its_memory_cap_takes_only_small_writes)
+TEST(short_memory_refuses_no_write_that_its_request_already_holds)
 {
 	static uint8_t value[64 * 1024];
 	struct write_batch *batch = write_batch_create();
@@ -273,7 +273,7 @@ TEST(a_queue_at_its_memory_cap_takes_only_small_writes)
 	ary_memory_set_limit(0, 0);
 	hold_set(&sync, false);
 	write_batch_wait(batch);
-	assert_int_equal(batch->writes[batch->count - 2].status, ARY_BUSY);
+	assert_int_equal(batch->writes[batch->count - 2].status, ARY_OK);
 	assert_int_equal(batch->writes[batch->count - 1].status, ARY_OK);
 	write_batch_destroy(batch);
 	store_test_close(&store);

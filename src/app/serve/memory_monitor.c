@@ -1,0 +1,84 @@
+/* SPDX-License-Identifier: MIT */
+#include "app/serve/memory_monitor.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "app/options/resources.h"
+#include "base/alloc.h"
+#include "base/diag.h"
+#include "base/memory/clients.h"
+#include "base/memory/memory.h"
+#include "base/memory/neighbors.h"
+#include "env/cgroup.h"
+#include "env/latch.h"
+
+enum { POLL_MS = 500 };
+
+struct ary_memory_monitor {
+	struct ary_thread thread;
+	struct ary_latch stop;
+	struct ary_neighbors neighbors;
+};
+
+static void follow_limit(uint64_t limit_bytes)
+{
+	if (limit_bytes == 0 || limit_bytes == ary_memory_limit())
+		return;
+	ary_diag(ARY_DIAG_INFO, "memory_limit_changed",
+		 "before_bytes=%" PRIu64 " memory_bytes=%" PRIu64 " keys_bytes_max=%" PRIu64,
+		 ary_memory_limit(), limit_bytes, ary_budgets_keys_bytes(limit_bytes));
+	ary_resources_change_limit(limit_bytes);
+}
+
+/* The index is read first, so that its growth meanwhile can only lower the ceiling. */
+static void poll_memory(struct ary_memory_monitor *monitor)
+{
+	struct ary_neighbors_sample sample = {.index_bytes = ary_memory_index_bytes()};
+	struct ary_cgroup_memory memory;
+
+	if (!ary_cgroup_read_memory("", &memory))
+		return;
+	follow_limit(memory.limit_bytes);
+	if (memory.whole_bytes == 0)
+		return;
+	sample.whole_bytes = memory.whole_bytes;
+	sample.available_bytes = memory.available_bytes;
+	sample.own_bytes = ary_cgroup_read_own_bytes("") + ary_clients_queued_bytes();
+	ary_memory_set_keys_ceiling(ary_neighbors_judge(&monitor->neighbors, &sample));
+}
+
+static void run(void *context)
+{
+	struct ary_memory_monitor *monitor = context;
+
+	do
+		poll_memory(monitor);
+	while (!ary_latch_wait_ms(&monitor->stop, POLL_MS));
+}
+
+struct ary_memory_monitor *ary_memory_monitor_start(const struct ary_config *config)
+{
+	struct ary_error err;
+
+	if (!config->follows_memory)
+		return NULL;
+	struct ary_memory_monitor *monitor = ARY_NEW(struct ary_memory_monitor);
+
+	ary_latch_init(&monitor->stop);
+	if (ary_thread_start(&monitor->thread, "memory", run, monitor, &err) == ARY_OK)
+		return monitor;
+	ary_diag_failure(ARY_DIAG_WARN, "memory_unwatched", &err);
+	ary_memory_monitor_stop(monitor);
+	return NULL;
+}
+
+void ary_memory_monitor_stop(struct ary_memory_monitor *monitor)
+{
+	if (monitor == NULL)
+		return;
+	ary_latch_open(&monitor->stop);
+	ary_thread_join(&monitor->thread);
+	ary_latch_wait_and_release(&monitor->stop);
+	free(monitor);
+}

@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: MIT */
+/* Follows the memory while the server runs: a limit that changes, and what other programs leave
+ * available (base/memory/neighbors.h). An explicit --memory-bytes turns both off.
+ *
+ * Threads: start and stop belong to one thread. The monitor has a thread of its own. */
+#ifndef ARY_APP_SERVE_MEMORY_MONITOR_H
+#define ARY_APP_SERVE_MEMORY_MONITOR_H
+
+#include "app/options/config.h"
+
+struct ary_memory_monitor;
+
+/* Returns owned. NULL: CONFIG sets the limit, or no thread can be started, which is logged. */
+struct ary_memory_monitor *ary_memory_monitor_start(const struct ary_config *config);
+
+/* Takes MONITOR (NULL is fine). */
+void ary_memory_monitor_stop(struct ary_memory_monitor *monitor);
+
+#endif
