@@ -59,14 +59,30 @@ static struct ary_bytes word_at(struct ary_bytes line, unsigned skipped)
 	return ary_bytes_cut(ary_bytes_trim(line), ' ', &line);
 }
 
+/* Returns the first line of *TEXT that contains WORD, or else an empty one. *TEXT is then what
+ * follows that line. */
+static struct ary_bytes take_line_with(struct ary_bytes *text, const char *word)
+{
+	const uint8_t *at = text->size > 0 ? memmem(text->data, text->size, word, strlen(word))
+					   : NULL;
+
+	if (at == NULL)
+		return *text = ary_bytes_of("");
+	const uint8_t *before = memrchr(text->data, '\n', (size_t)(at - text->data));
+	size_t start = before != NULL ? (size_t)(before - text->data) + 1 : 0;
+
+	return ary_bytes_cut(ary_bytes_skip(*text, start), '\n', text);
+}
+
 /* Returns the first line of TEXT that begins with LABEL, or else an empty one. */
 static struct ary_bytes find_line(const struct ary_buf *text, const char *label)
 {
-	struct ary_bytes rest = text->size > 0 ? ary_buf_view(text) : ary_bytes_of("");
+	struct ary_bytes rest = ary_buf_view(text), line;
 
-	while (rest.size > 0 && !ary_bytes_start_with(rest, ary_bytes_of(label)))
-		ary_bytes_cut(rest, '\n', &rest);
-	return ary_bytes_cut(rest, '\n', &rest);
+	do
+		line = take_line_with(&rest, label);
+	while (line.size > 0 && !ary_bytes_start_with(line, ary_bytes_of(label)));
+	return line;
 }
 
 /* Returns the number after SKIPPED words of that line. NONE if there is no number, as for "max" and
@@ -152,7 +168,8 @@ static bool find_group(const char *root, const char *controller, struct group *o
 	bool is_found = false;
 
 	while (lines.size > 0 && !is_found) {
-		struct ary_bytes line = ary_bytes_cut(lines, '\n', &lines);
+		struct ary_bytes line =
+			take_line_with(&lines, out->is_v1 ? controller : " - cgroup2 ");
 
 		if (!is_mount_of(line, controller, out->is_v1))
 			continue;

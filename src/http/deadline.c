@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "net/socket.h"
+#include "base/number.h"
 
 /* How often to check for clients that have closed their connections. This frees their memory soon,
  * and one check per second costs next to nothing. */
@@ -40,7 +41,6 @@ void ary_deadline_set(struct ary_deadlines *deadlines, struct ary_deadline *dead
 	ary_deadline_clear(deadlines, deadline);
 	deadline->kind = kind;
 	deadline->was_at_eof = false;
-	deadline->progress_ms = now_ms;
 	deadline->at_ms = now_ms + queue->length_ms;
 	TAILQ_INSERT_TAIL(&queue->list, deadline, link);
 }
@@ -128,7 +128,8 @@ uint64_t ary_deadlines_hasten(struct ary_deadlines *deadlines, struct ary_deadli
 	uint64_t count = 0;
 
 	while (next != NULL && count < choice.count_max &&
-	       next->at_ms - queue->length_ms + choice.age_ms <= now_ms) {
+	       next->at_ms - queue->length_ms + ary_max_u64(choice.age_ms, choice.stalled_ms) <=
+		       now_ms) {
 		struct ary_deadline *deadline = next;
 
 		next = TAILQ_NEXT(deadline, link);

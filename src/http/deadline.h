@@ -28,7 +28,7 @@ struct ary_deadline {
 	TAILQ_ENTRY(ary_deadline) link;
 	enum ary_deadline_kind kind; /* ARY_DEADLINE_KINDS means that no deadline is set */
 	uint64_t at_ms;
-	uint64_t progress_ms; /* when it was set, or when the owner last got bytes of a body */
+	uint64_t progress_ms; /* when the owner last got bytes of a body */
 	int fd;		      /* the socket to shut down when the deadline expires */
 	bool was_at_eof;      /* the last check found that the client had closed */
 	bool keeps_output;    /* shut down only reading, so that an error reply can be sent */
@@ -70,7 +70,7 @@ void ary_deadlines_expire(struct ary_deadlines *deadlines, uint64_t now_ms);
 struct ary_deadline_choice {
 	enum ary_deadline_kind kind;
 	uint64_t age_ms;     /* at least so long ago it was set */
-	uint64_t stalled_ms; /* at least so long ago the client made progress */
+	uint64_t stalled_ms; /* at least so long ago it was set, or the client made progress */
 	uint64_t count_max;
 };
 

@@ -96,7 +96,7 @@ uint64_t ary_slots_accepted_max(const struct ary_slots *slots)
 bool ary_slots_are_crowded(const struct ary_slots *slots)
 {
 	return slots->used.used > slots->used.max ||
-	       (ary_clients_level() >= ARY_CLIENTS_CROWDED && ary_slots_follow_memory(slots));
+	       (ary_clients_room() < ARY_CLIENTS_CROWDED_BYTES && ary_slots_follow_memory(slots));
 }
 
 bool ary_slots_are_half_used(const struct ary_slots *slots)

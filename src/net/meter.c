@@ -108,20 +108,17 @@ void ary_meter_read(struct ary_meter *meter)
 /* Counts BYTES more as sent. Returns whether a measurement is due. */
 static bool add_unmeasured(struct ary_meter *meter, uint64_t bytes)
 {
-	uint64_t total = meter->unmeasured_bytes + bytes + HEAD_BYTES;
-	bool is_due = total > atomic_load_explicit(&step_bytes, memory_order_relaxed);
-
-	meter->was_filled |= total > FILLED_BYTES || meter->queued_bytes > FILLED_BYTES;
-	meter->unmeasured_bytes = is_due ? 0 : (uint32_t)total;
-	return is_due && meter->is_open;
+	meter->sent_bytes += bytes + HEAD_BYTES;
+	if (meter->sent_bytes - meter->measured_bytes <=
+	    atomic_load_explicit(&step_bytes, memory_order_relaxed))
+		return false;
+	meter->measured_bytes = meter->sent_bytes;
+	return meter->is_open;
 }
 
-/* Charges the response in advance, because its sender does not say when it has sent how much. */
-void ary_meter_expect(struct ary_meter *meter, uint64_t bytes)
+/* The sender of a response does not say when it has sent how much. */
+static ARY_COLD void charge_in_advance(struct ary_meter *meter, uint64_t bytes)
 {
-	bytes = ary_min_u64(bytes, UNBOUNDED_BYTES);
-	if (!add_unmeasured(meter, bytes))
-		return;
 	if (!meter->is_bounded && ary_clients_level() != ARY_CLIENTS_ROOMY)
 		ary_meter_check_soon();
 	uint64_t queued = measure(meter->fd).bytes;
@@ -130,6 +127,13 @@ void ary_meter_expect(struct ary_meter *meter, uint64_t bytes)
 	if (meter->is_bounded)
 		bytes = ary_min_u64(bytes, ary_buffers_fit(ARY_BUFFERS_RESTRAINED_BYTES));
 	set_queued(meter, queued + bytes);
+}
+
+void ary_meter_expect(struct ary_meter *meter, uint64_t bytes)
+{
+	bytes = ary_min_u64(bytes, UNBOUNDED_BYTES);
+	if (add_unmeasured(meter, bytes))
+		charge_in_advance(meter, bytes);
 }
 
 void ary_meter_note_sent(struct ary_meter *meter, uint64_t bytes)
@@ -267,7 +271,7 @@ void ary_meter_close(struct ary_meter *meter)
 
 	if (!meter->is_open)
 		return;
-	if (meter->is_client && meter->was_filled)
+	if (meter->is_client && meter->sent_bytes > FILLED_BYTES)
 		queues = measure(meter->fd);
 	bool lingers = queues.has_tcp_output && !resets_on_close(meter->fd);
 
@@ -356,7 +360,7 @@ static void check_locked(uint64_t now_ms) ARY_REQUIRES(&lock)
 	read_lingering_locked(lingering_count);
 	if (!ary_memory_has_option(ARY_MEMORY_OPTION_CONNECTIONS))
 		reclaim_buffers_locked();
-	shed_locked(ary_less_u64(waiter_bytes + ARY_BUDGETS_RESERVE_BYTES / 2,
+	shed_locked(ary_less_u64(waiter_bytes + ARY_CLIENTS_CROWDED_BYTES,
 				 ary_memory_cap(ARY_MEMORY_CLIENTS)));
 	set_step_locked();
 	soon_due_ms = now_ms + SOON_MS + count / SOON_SOCKETS_PER_MS;

@@ -39,10 +39,10 @@ struct ary_meter {
 	int fd;
 	bool is_open;
 	bool is_client;
-	bool is_shed;		   /* a check has ended its wait */
-	bool was_filled;	   /* so much was sent that the socket may have to linger */
-	atomic_bool is_bounded;	   /* its buffers cannot grow to megabytes */
-	uint32_t unmeasured_bytes; /* sent since the last measurement */
+	bool is_shed;		/* a check has ended its wait */
+	atomic_bool is_bounded; /* its buffers cannot grow to megabytes */
+	uint64_t sent_bytes;
+	uint64_t measured_bytes; /* `sent_bytes` at the last measurement after a send */
 	_Atomic uint32_t queued_bytes;
 	_Atomic uint32_t waiter_bytes; /* see ary_meter_set_waiting */
 };

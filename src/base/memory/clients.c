@@ -64,7 +64,7 @@ enum ary_clients_level ary_clients_level(void)
 	if (room >= ARY_BUDGETS_RESERVE_BYTES)
 		return room >= client_bytes + pooled_body_bytes ? ARY_CLIENTS_ROOMY
 								: ARY_CLIENTS_HALF;
-	if (room >= ARY_BUDGETS_RESERVE_BYTES / 2)
+	if (room >= ARY_CLIENTS_CROWDED_BYTES)
 		return ARY_CLIENTS_SHORT;
 	return room > 0 ? ARY_CLIENTS_CROWDED : ARY_CLIENTS_FULL;
 }

@@ -23,6 +23,8 @@
 
 #include <stdint.h>
 
+enum { ARY_CLIENTS_CROWDED_BYTES = 1024 * 1024 };
+
 enum ary_clients_level {
 	ARY_CLIENTS_ROOMY,
 	ARY_CLIENTS_HALF,
