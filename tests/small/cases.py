@@ -9,12 +9,10 @@ import functools
 import os
 import pathlib
 import random
-import re
 import shutil
 import subprocess
 import sys
 import tempfile
-import threading
 import time
 import traceback
 
@@ -23,50 +21,13 @@ from contained import FULL, MIB, Caller, Contained, Refused, retry
 from failures import expect_equal, wait_for
 from mix import HEAVY, SHARED_KEY, SHARED_VALUE, USER_LINES, WEIGHTS, User, compact_json
 from nodes import Site, next_address
+from phases import PREFIXES, Phases, repeating, set_lines
 from traffic import Certificate
 
 USERS, STALLED_CLIENTS = 200, 30
 # The default limits of one request.
 VALUE_BYTES_MAX, BATCH_BYTES_MAX, BATCH_CHANGES_MAX, PATCH_BYTES_MAX = 64 * MIB, 4 * MIB, 10000, MIB
 BATCH_KEYS = [f"shared/batch/{i:04}" for i in range(BATCH_CHANGES_MAX)]
-# What a key takes beside its length, by the manual.
-KEY_OVERHEAD_BYTES = 48
-# The keys of the fill take turns among so many prefixes. So a prefix delete frees no whole page.
-PREFIXES = 8
-
-
-def set_lines(keys, value):
-    return "".join(f'{{"cmd":"Set","key":"{key}","value":"{value}"}}\n' for key in keys).encode()
-
-
-@contextlib.contextmanager
-def repeating(steps, pause):
-    """Repeats each of STEPS in a thread of its own. Only the first failure is reported."""
-    begun, done, failed = threading.Event(), threading.Event(), threading.Event()
-
-    def repeat(step):
-        begun.wait()
-        try:
-            while not done.wait(pause):
-                step()
-        except Exception:
-            if not failed.is_set():
-                failed.set()
-                raise
-
-    threads = [threading.Thread(target=repeat, args=[step], daemon=True) for step in steps]
-    for thread in threads:
-        thread.start()
-    begun.set()
-    try:
-        yield
-    except BaseException:
-        failed.set()
-        raise
-    finally:
-        done.set()
-    for thread in threads:
-        thread.join()
 
 
 def in_parallel(jobs):
@@ -74,11 +35,12 @@ def in_parallel(jobs):
         list(pool.map(lambda job: job(), jobs))
 
 
-class Case:
+class Case(Phases):
     def __init__(self, site, cleanup, name, seed):
         kind, mib, key_bytes = name.split(":")
-        self.site, self.name, self.random = site, name, random.Random(f"{seed} {name}")
-        self.limit, self.key_bytes, self.is_cache = int(mib) * MIB, int(key_bytes), kind == "cache"
+        super().__init__(name, [], int(mib) * MIB, int(key_bytes))
+        self.site, self.random = site, random.Random(f"{seed} {name}")
+        self.is_cache = kind == "cache"
         site.is_checked = False
         site.set_tokens(USER_LINES)
         certificate = Certificate(site)
@@ -87,8 +49,6 @@ class Case:
                                          *options))
             for i, options in enumerate(self.options_of_nodes(kind))]
         self.users = [User(self.nodes, seed, i, self.is_cache) for i in range(USERS)]
-        self.filled = 0  # the keys of the fill that were acknowledged
-        self.counts = []  # of each prefix after the fill, in which a refused import has a share
 
     def options_of_nodes(self, kind):
         if kind != "cluster":
@@ -100,17 +60,8 @@ class Case:
         return [("--peers", ",".join(peers), "--peer-address", peer, "--peer-key", key)
                 for peer in peers]
 
-    def say(self, text):
-        print(f"  {self.name}: {text}", flush=True)
-
-    def ask(self, method, target, body=None, node=None, headers=None):
-        """An idempotent request of the operator."""
-        with contextlib.closing(Caller([node] if node else self.nodes, random)) as caller:
-            return retry(f"{method} {target}", lambda: caller.ask(method, target, body, headers))
-
     def run(self, rounds):
-        with repeating([node.probe for node in self.nodes], 1), \
-                repeating([node.sample for node in self.nodes], 0.05):
+        with self.monitored():
             self.run_phases(self.start, self.fill)
             with repeating([user.step for user in self.users], 0):
                 for _ in range(rounds):
@@ -119,23 +70,6 @@ class Case:
                 self.run_phases(self.every_kind)
             self.run_phases(self.audit, self.largest_value, self.largest_transaction,
                             self.largest_patch, self.long_lines, self.make_room)
-        self.say(f"the slowest /livez took {max(node.slowest_probe for node in self.nodes):.1f} s")
-
-    def run_phases(self, *phases):
-        for phase in phases:
-            start = time.monotonic()
-            for node in self.nodes:
-                node.peak = 0, 0
-            try:
-                phase()
-            finally:
-                anonymous, sockets = max((node.peak for node in self.nodes), key=sum)
-                self.say(f"{phase.__name__:20}{time.monotonic() - start:5.1f} s, peak "
-                         f"{anonymous / MIB:.1f} MiB anonymous + {sockets / MIB:.1f} MiB sockets")
-
-    def expect_ready(self):
-        for node in self.nodes:
-            self.ask("GET", "/readyz", node=node).expect(200)
 
     def start(self):
         """Also creates the keys that later phases overwrite."""
@@ -146,50 +80,10 @@ class Case:
         self.ask("POST", "/changes", b"".join(map(User.first_lines, self.users))).expect(200)
         self.ask("PUT", SHARED_KEY, SHARED_VALUE).expect(201, 204)
 
-    def key(self, number):
-        return f"fill/{number % PREFIXES}/{number:08}".ljust(self.key_bytes, "k")
-
-    def keys_in(self, index_bytes):
-        return index_bytes // (self.key_bytes + KEY_OVERHEAD_BYTES)
-
-    def add_keys(self, count):
-        """Returns whether the server has taken all."""
-        lines = set_lines(map(self.key, range(self.filled, self.filled + count)), "good")
-        if self.ask("POST", "/changes", lines).expect(200, FULL).status != 200:
-            return False
-        self.filled += count
-        return True
-
-    def count_keys(self, node=None):
-        return [self.ask("GET", f"/keys?count&prefix=fill/{i}/", node=node).expect(200)
-                .json()["count"] for i in range(PREFIXES)]
-
     def fill(self):
-        count = self.keys_in(2 * MIB)
+        super().fill()
         if self.is_cache:
-            while self.ask("GET", "/stats").expect(200).json()["evicted"] < 2 * count:
-                assert self.add_keys(count), "the cache refuses keys"
             self.ask("PUT", SHARED_KEY, SHARED_VALUE).expect(201, 204)
-        else:
-            while count > 0:
-                if not self.add_keys(count):
-                    count //= 8
-        self.counts = self.count_keys()
-        assert self.is_cache or sum(self.counts) >= self.filled, (self.counts, self.filled)
-        self.expect_ready()
-        self.check_share()
-
-    def check_share(self):
-        text = self.ask("GET", "/metrics").expect(200).body.decode()
-        metrics = dict(re.findall(r"^aryavarth_memory_(\w+) (\d+)$", text, re.M))
-        expect_equal(int(metrics["limit_bytes"]), self.limit)
-        share, keys = int(metrics["keys_bytes"]) / self.limit, sum(self.counts)
-        self.say(f"{keys} keys fit, and the index has {share:.1%} of the memory")
-        # A cache has just evicted some keys.
-        least = (0.85 if self.limit >= 1024 * MIB else 0.5) * (0.9 if self.is_cache else 1)
-        assert share >= least, f"the index has less than {least:.0%} of the memory"
-        promised = self.keys_in(self.limit - 28 * MIB - self.limit // 20)
-        assert keys >= 0.8 * promised, f"the manual promises about {promised} keys"
 
     def order(self, kind, users):
         for user in users:
