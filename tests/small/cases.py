@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
-"""The phases of a server in a small container: cases.py PROGRAM SEED ROUNDS KIND:MIB:KEY-BYTES...
+"""The phases of a server in a small container: cases.py PROGRAM SEED ROUNDS CASE...
 
-Each case is one test."""
+Each case is one test; see the script `run`."""
 import collections
 import concurrent.futures
 import contextlib
@@ -18,6 +18,7 @@ import traceback
 
 from cgroups import Container
 from contained import FULL, MIB, Caller, Contained, Refused, retry
+from crowds import Crowds
 from failures import expect_equal, wait_for
 from mix import HEAVY, SHARED_KEY, SHARED_VALUE, USER_LINES, WEIGHTS, User, compact_json
 from nodes import Site, next_address
@@ -37,23 +38,26 @@ def in_parallel(jobs):
 
 class Case(Phases):
     def __init__(self, site, cleanup, name, seed):
-        kind, mib, key_bytes = name.split(":")
+        kind, mib, key_bytes, *extras = name.split(":")
+        assert extras in ([], ["crowds"]), f"{name} is no case"
         super().__init__(name, [], int(mib) * MIB, int(key_bytes))
         self.site, self.random = site, random.Random(f"{seed} {name}")
-        self.is_cache = kind == "cache"
+        self.is_cache, self.has_crowds = kind == "cache", bool(extras)
         site.is_checked = False
         site.set_tokens(USER_LINES)
-        certificate = Certificate(site)
-        self.nodes = [
-            certificate.secure(Contained(site, f"{kind}{i}", Container(cleanup, i, self.limit),
-                                         *options))
-            for i, options in enumerate(self.options_of_nodes(kind))]
+        self.nodes = [Contained(site, f"{kind}{i}", Container(cleanup, i, self.limit), *options)
+                      for i, options in enumerate(self.options_of_nodes(kind))]
+        if kind != "plain":
+            certificate = Certificate(site)
+            for node in self.nodes:
+                certificate.secure(node)
         self.users = [User(self.nodes, seed, i, self.is_cache) for i in range(USERS)]
 
     def options_of_nodes(self, kind):
         if kind != "cluster":
             # The cache is so large that only its memory makes it evict.
-            return [{"node": (), "cache": ("--cache-bytes", str(32 * self.limit))}[kind]]
+            cache = "--cache-bytes", str(32 * self.limit)
+            return [{"node": (), "plain": (), "cache": cache}[kind]]
         peers = [next_address() for _ in range(3)]
         key = self.site.save("peer.key", self.site.run("cluster-key").stdout)
         pathlib.Path(key).chmod(0o600)
@@ -62,7 +66,7 @@ class Case(Phases):
 
     def run(self, rounds):
         with self.monitored():
-            self.run_phases(self.start, self.fill)
+            self.run_phases(self.start, *self.phases_of_fill())
             with repeating([user.step for user in self.users], 0):
                 for _ in range(rounds):
                     phases = [self.bursts, self.jobs, self.kill, self.restart]
@@ -70,6 +74,13 @@ class Case(Phases):
                 self.run_phases(self.every_kind)
             self.run_phases(self.audit, self.largest_value, self.largest_transaction,
                             self.largest_patch, self.long_lines, self.make_room)
+
+    def phases_of_fill(self):
+        if not self.has_crowds:
+            return [self.fill]
+        crowds = Crowds(self, self.random.choice(self.nodes))
+        both = crowds.waiters, crowds.watchers
+        return [crowds.create_keys, *both, crowds.fill_under_crowd, *both]
 
     def start(self):
         """Also creates the keys that later phases overwrite."""

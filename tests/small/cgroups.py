@@ -86,3 +86,10 @@ class Container:
             return stat["anon"] + stat["shmem"], stat["sock"]
         sockets = self.memory / "memory.kmem.tcp.usage_in_bytes"
         return stat["rss"] + stat["shmem"], int(sockets.read_text()) if sockets.exists() else 0
+
+    def kernel_bytes(self):
+        """Returns the bytes of the kernel's own objects, such as sockets without their buffers."""
+        if self.version == 2:
+            stat = self.table("stat")
+            return stat["slab"] + stat["kernel_stack"] + stat["pagetables"]
+        return int((self.memory / "memory.kmem.usage_in_bytes").read_text())

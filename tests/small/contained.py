@@ -22,6 +22,7 @@ class Contained(Node):
         self.probed = None  # the process that must answer probes
         self.slowest_probe = 0
         self.peak = 0, 0  # of Container.unreclaimable()
+        self.peak_with_kernel = 0  # of their sum and Container.kernel_bytes()
 
     def command_line(self):
         """Without the options by which other tests depart from the defaults."""
@@ -53,7 +54,9 @@ class Contained(Node):
             self.slowest_probe = max(self.slowest_probe, float(done.stdout))
 
     def sample(self):
-        self.peak = max(self.peak, self.container.unreclaimable(), key=sum)
+        use = self.container.unreclaimable()
+        self.peak = max(self.peak, use, key=sum)
+        self.peak_with_kernel = max(self.peak_with_kernel, sum(use) + self.container.kernel_bytes())
 
 
 class Refused(Exception):

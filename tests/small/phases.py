@@ -82,7 +82,7 @@ class Phases:
         for phase in phases:
             start = time.monotonic()
             for node in self.nodes:
-                node.peak = 0, 0
+                node.peak, node.peak_with_kernel = (0, 0), 0
             try:
                 phase()
             finally:
@@ -130,6 +130,10 @@ class Phases:
         self.expect_ready()
         self.check_share()
 
+    def promised_bytes(self):
+        """For keys, by the manual."""
+        return self.limit - 28 * MIB - self.limit // 20
+
     def check_share(self):
         expect_equal(self.metric("memory_limit_bytes"), self.limit)
         share, keys = self.metric("memory_keys_bytes") / self.limit, sum(self.counts)
@@ -137,5 +141,5 @@ class Phases:
         # A cache has just evicted some keys.
         least = (0.85 if self.limit >= 1024 * MIB else 0.5) * (0.9 if self.is_cache else 1)
         assert share >= least, f"the index has less than {least:.0%} of the memory"
-        promised = self.keys_in(self.limit - 28 * MIB - self.limit // 20)
+        promised = self.keys_in(self.promised_bytes())
         assert keys >= 0.8 * promised, f"the manual promises about {promised} keys"
