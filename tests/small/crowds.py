@@ -162,9 +162,11 @@ class Reader:
         self.feed.close()
 
     def expect_change(self, key, value):
-        for line in filter(bytes.strip, self.feed):
-            change = json.loads(line)
-            if change["cmd"] != "Mark":
+        end = time.monotonic() + PATIENCE_SECONDS
+        for line in self.feed:
+            # Heartbeats keep the socket's timeout from expiring.
+            assert time.monotonic() < end, f"a watcher that reads waits in vain for {key}"
+            if line.strip() and (change := json.loads(line))["cmd"] != "Mark":
                 expect_equal((change["key"], change["value"]), (key, value.decode()))
                 return
         raise AssertionError("the server has disconnected a watcher that reads")
@@ -382,7 +384,8 @@ class Crowds:
                     pause(0.1)
             pause(STALL_SECONDS)
             self.ask("PUT", AWAITED, b"meanwhile").expect(201, 204)
-            if not is_reading:
+            # With ample memory, stalled downloads may keep --flight-bytes-max until their timeout.
+            if not is_reading and self.case.limit < 1024 * MIB:
                 self.download()
             crowd.read()
             statuses = collections.Counter(
