@@ -13,6 +13,9 @@
 /* A host with many containers has a long list of mounts. */
 enum { FILE_BYTES_MAX = 4 * 1024 * 1024 };
 
+/* The kernel's objects for a TCP socket: all of them, and all but its protocol state. */
+enum { SOCKET_BYTES = 4096, SOCKET_FILE_BYTES = 1536 };
+
 #define NONE UINT64_MAX
 
 /* The folder of a control group. */
@@ -398,6 +401,20 @@ uint64_t ary_cgroup_read_own_bytes(const char *root)
 	return bytes;
 }
 
+/* Before Linux 6.12, no group is charged for the protocol state of an accepted socket. */
+static uint64_t read_socket_bytes(const char *root, bool is_confined)
+{
+	struct ary_buf release = read_text(root, "proc/sys/kernel/osrelease");
+	struct ary_bytes rest = find_line(&release, "");
+	uint64_t major, minor;
+	bool is_old = ary_parse_u64(ary_bytes_cut(rest, '.', &rest), &major) &&
+		      ary_parse_u64(ary_bytes_cut(rest, '.', &rest), &minor) &&
+		      (major < 6 || (major == 6 && minor < 12));
+
+	ary_buf_release(&release);
+	return is_confined && is_old ? SOCKET_FILE_BYTES : SOCKET_BYTES;
+}
+
 /* ---- Processors ---- */
 
 static uint64_t read_quota(const struct group *group)
@@ -419,6 +436,7 @@ struct ary_cgroup_limits ary_cgroup_read_limits(const char *root)
 
 	read_view(root, &view);
 	read_limit(&view, &limits);
+	limits.socket_bytes = read_socket_bytes(root, limits.is_confined);
 	for (bool exists = find_group(root, "cpu", &group); exists; exists = ascend(&group))
 		lower(&limits.cpus, read_quota(&group));
 	return limits;

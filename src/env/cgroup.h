@@ -15,6 +15,7 @@ struct ary_cgroup_limits {
 	uint64_t swap_bytes;   /* the part of `memory_bytes` that is swap */
 	bool is_confined;      /* a group grants less memory than the host has */
 	uint64_t cpus;	       /* the CPU quota, rounded up; UINT64_MAX: none */
+	uint64_t socket_bytes; /* what an accepted socket takes of the memory, without buffers */
 };
 
 /* Reads /proc and the mounted groups below ROOT, which is "" except in tests. A file that is

@@ -3,8 +3,8 @@
 
 #include <string.h>
 
-#include "net/socket.h"
 #include "base/number.h"
+#include "net/socket.h"
 
 /* How often to check for clients that have closed their connections. This frees their memory soon,
  * and one check per second costs next to nothing. */

@@ -10,16 +10,16 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "api/proxy/proxy.h"
 #include "base/check.h"
+#include "http/exchange_private.h"
 #include "http/finalize.h"
 #include "http/header_space.h"
 #include "http/hijack.h"
 #include "http/reply.h"
 #include "http/request.h"
 #include "http/request_check.h"
-#include "http/exchange_private.h"
 #include "http/upstream/client.h"
-#include "api/proxy/proxy.h"
 
 /* ---- The end of a request ---- */
 

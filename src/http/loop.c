@@ -12,17 +12,17 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/diag.h"
+#include "base/memory/clients.h"
 #include "base/memory/memory.h"
 #include "base/memory/pressure.h"
+#include "base/memory/shortage.h"
 #include "base/number.h"
 #include "env/env.h"
 #include "http/acceptor.h"
 #include "http/exchange.h"
 #include "http/header_space.h"
-#include "net/socket.h"
 #include "http/reclaim.h"
-#include "base/memory/clients.h"
-#include "base/memory/shortage.h"
+#include "net/socket.h"
 
 enum {
 	/* How often a loop adapts to the memory caps: with a limit, without, and while the clients

@@ -3,17 +3,17 @@
 
 #include <string.h>
 
-#include "base/number.h"
 #include "base/memory/clients.h"
 #include "base/memory/memory.h"
 #include "base/memory/pressure.h"
 #include "base/memory/shortage.h"
+#include "base/number.h"
 #include "net/socket.h"
 
 enum {
-	/* A first request that waits, without its head. It has touched little of its connection's
-	 * memory. An orphan has as much, and no connection. */
-	WAITER_BYTES = 10 * 1024,
+	/* A first request that waits, without its head and its socket. It has touched little of its
+	 * connection's memory. An orphan has as much. */
+	WAITER_BYTES = 8704,
 	/* So many connections are served, however large each is. */
 	SERVED_MIN = 8,
 	/* So many waiters are admitted, whatever other clients take. */
@@ -232,7 +232,9 @@ bool ary_slot_wait(struct ary_slots *all, struct ary_slot *slot, uint64_t head_b
 
 	if (!slot->has_replied && proxy_bytes == 0)
 		ary_clients_charge(&slot->charged_bytes,
-				   ary_min_u64(slot->charged_bytes, WAITER_BYTES + head_bytes));
+				   ary_min_u64(slot->charged_bytes,
+					       WAITER_BYTES + head_bytes +
+						       ary_clients_socket_bytes()));
 	if (follows && ary_budget_used(&all->waiters) >= WAITERS_MIN &&
 	    !ary_meter_admits_waiter(slot->charged_bytes)) {
 		ary_shortage_note(ARY_SHORTAGE_WAITER);

@@ -8,16 +8,16 @@
 #include <sys/socket.h>
 
 #include "base/alloc.h"
+#include "base/diag.h"
 #include "base/memory/clients.h"
 #include "base/memory/memory.h"
+#include "base/memory/pressure.h"
 #include "base/memory/shortage.h"
 #include "base/number.h"
 #include "env/env.h"
 #include "env/thread.h"
 #include "net/buffers.h"
 #include "net/socket.h"
-#include "base/memory/pressure.h"
-#include "base/diag.h"
 
 enum {
 	KIB = 1024,
@@ -38,8 +38,6 @@ enum {
 	/* The head of a response, and the kernel's overhead. */
 	HEAD_BYTES = 512,
 	FILLED_BYTES = 4 * KIB,
-	/* What a closed socket takes in the kernel, beside its buffers. */
-	LINGERING_BYTES = 3 * KIB,
 	LINGERING_STALLED_MS = 60 * 1000,
 	STALLED_BYTES_KEPT = MIB,
 	EXCESS_BYTES_MAX = 2 * MIB,
@@ -187,7 +185,7 @@ static void read_lingering_locked(unsigned count) ARY_REQUIRES(&lock)
 		const struct queues queues = measure(meter->fd);
 
 		if (queues.has_tcp_output && !has_stalled(meter, LINGERING_STALLED_MS)) {
-			set_queued(meter, queues.bytes + LINGERING_BYTES);
+			set_queued(meter, queues.bytes + ary_clients_socket_bytes());
 			TAILQ_REMOVE(&lingering, meter, link);
 			TAILQ_INSERT_TAIL(&lingering, meter, link);
 			continue;
@@ -228,7 +226,7 @@ static void linger_locked(int fd, uint64_t bytes) ARY_REQUIRES(&lock)
 	meter->is_client = true;
 	/* As after a close, further bytes of the client reset the connection. */
 	ary_net_shutdown(meter->fd);
-	set_queued(meter, bytes + LINGERING_BYTES);
+	set_queued(meter, bytes + ary_clients_socket_bytes());
 	TAILQ_INSERT_TAIL(&lingering, meter, link);
 	lingering_count++;
 }
@@ -260,7 +258,7 @@ void ary_meter_open(struct ary_meter *meter, int fd, bool is_client)
 	meter->is_bounded = ary_memory_is_short();
 	ary_mutex_lock(&lock);
 	TAILQ_INSERT_HEAD(&open_meters, meter, link);
-	open_count++;
+	ary_clients_note_sockets(++open_count);
 	set_step_locked();
 	ary_mutex_unlock(&lock);
 }
@@ -277,7 +275,7 @@ void ary_meter_close(struct ary_meter *meter)
 
 	ary_mutex_lock(&lock);
 	TAILQ_REMOVE(&open_meters, meter, link);
-	open_count--;
+	ary_clients_note_sockets(--open_count);
 	meter->is_open = false;
 	set_queued(meter, 0);
 	if (lingers)

@@ -10,7 +10,8 @@ from nodes import ISSUER, Site, json_lines
 
 MIB = 1 << 20
 FULL = "507 memory-full"
-# Clients get 11.4 MiB of this limit, and 6 MiB when it is full of keys.
+# Clients get 11.7 MiB of this limit, and 6 MiB when it is full of keys. A socket is charged 1.5 or
+# 4 KiB, by the kernel.
 SMALL = ("--memory-bytes", "16M", "--durability", "never")
 WATCH = "GET /changes?follow&after=now&prefix=news"
 
@@ -46,14 +47,14 @@ def expect_lock_and_write_get_in(node):
 
 def waiters(site):
     node = site.node("node", *SMALL).serve()
-    clients = wait(node, 800)
+    clients = wait(node, 750)
     expect_equal(refusals(node, "waiter"), 0)
-    clients += wait(node, 190)
+    clients += wait(node, 249)
     wait_for("waiters are refused", lambda: refusals(node, "waiter"))
     node.wait_for_event("memory_short")
     expect_lock_and_write_get_in(node)
     statuses = [status_of(client) for client in clients]
-    expect_equal(statuses[:800], [200] * 800)
+    expect_equal(statuses[:750], [200] * 750)
     expect_equal(statuses.count(503), refusals(node, "waiter"))
     expect_equal(statuses.count(503) + statuses.count(200), len(clients))
 
@@ -86,19 +87,21 @@ def count_served(node, clients, value):
 
 def watchers(site):
     node = site.node("node", *SMALL).serve()
-    clients = watch(node, 5000)
-    assert 3800 < len(clients) < 4400, len(clients)
+    clients = watch(node, 6000)
+    most = len(clients)
+    assert 2100 < most < 5400, most
     expect_equal(refusals(node, "watcher"), 1)
     node.send("GET", "/changes?prefix=news").receive().expect(200)
-    expect_equal(count_served(node, clients, "first"), len(clients))
-    while len(clients) > 3000:
+    expect_equal(count_served(node, clients, "first"), most)
+    while len(clients) > most * 0.73:
         clients.pop().close()
     add_keys(node, 4000).expect(200)
-    expect_equal(count_served(node, clients, "second"), 3000)
+    expect_equal(count_served(node, clients, "second"), len(clients))
     expect_equal(refusals(node, "eviction"), 0)
     add_keys(node, 9000).expect(FULL)
-    wait_for("watchers yield to the keys", lambda: metric(node, "watchers") < 2400)
-    assert count_served(node, clients[:2000], "third") == 2000
+    wait_for("watchers yield to the keys", lambda: metric(node, "watchers") < most * 0.58)
+    oldest = clients[:int(most * 0.47)]
+    expect_equal(count_served(node, oldest, "third"), len(oldest))
 
 
 def unread_watchers(site):
@@ -112,6 +115,19 @@ def unread_watchers(site):
     wait_for("stalled watchers are reset", lambda: refusals(node, "eviction"))
     assert metric(node, "watchers") > len(stalled) / 10
     assert metric(node, "memory_clients_bytes") < 13 * MIB
+
+
+def reader_among_stalled(site):
+    """Small changes are shared. Each watcher reads a large one into a chunk of its own."""
+    for limit, count, size in ("32M", 900, 65536), ("64M", 200, 900000):
+        node = site.node(limit, "--memory-bytes", limit, "--reply-timeout-ms", "1h").serve()
+        reader, = watch(node, 1)
+        stalled = watch(node, count, is_narrow=True)
+        expect_equal(len(stalled), count)
+        for number in range(4):
+            node.send("PUT", f"/keys/news{number}", "v" * size).receive().expect(201)
+        assert b'"news3"' in read_until(reader, b'"news3"')
+        assert size > 65536 or node.ask("GET", "/stats").json()["flight_bytes"] < 4 * MIB
 
 
 def idle_connections(site):

@@ -12,7 +12,8 @@ need_python yaml jsonschema
 
 (($(ulimit -Hn) >= 8192)) || { echo "skipped: fewer than 8192 files may be open"; exit 77; }
 detect_jwts
-for name in waiters reserve watchers unread_watchers idle_connections uploads user; do
+for name in waiters reserve watchers unread_watchers reader_among_stalled idle_connections \
+	uploads user; do
 	[[ $name != user || $HAS_JWTS = yes ]] || continue
 	check "the case $name passes" \
 		"$python" "$top/tests/durability/memory_clients.py" "$aryavarth" "$name"

@@ -10,6 +10,7 @@
 #include "api/admin/request_stats.h"
 #include "api/auth/describe.h"
 #include "api/auth/refusals.h"
+#include "api/changes/feed.h"
 #include "api/message/await_data.h"
 #include "api/message/context.h"
 #include "api/message/response.h"
@@ -17,11 +18,10 @@
 #include "api/proxy/failover.h"
 #include "api/rate/rate.h"
 #include "api/rate/shed.h"
-#include "env/rusage.h"
-#include "store/placement/placement.h"
 #include "base/memory/clients.h"
 #include "base/memory/shortage.h"
-#include "api/changes/feed.h"
+#include "env/rusage.h"
+#include "store/placement/placement.h"
 
 #define TYPE_METRICS "text/plain; version=0.0.4; charset=utf-8"
 

@@ -9,24 +9,24 @@
 #include "api/message/route.h"
 #include "api/message/uri.h"
 #include "api/proxy/placement.h"
+#include "base/memory/clients.h"
+#include "base/memory/memory.h"
+#include "base/memory/shortage.h"
 #include "base/number.h"
 #include "env/env.h"
+#include "net/meter.h"
+#include "net/tls/terminator.h"
 #include "store/core/visibility.h"
 #include "store/feed/store_id.h"
 #include "store/placement/placement.h"
 #include "store/timeline/timeline.h"
-#include "base/memory/clients.h"
-#include "base/memory/memory.h"
-#include "base/memory/shortage.h"
-#include "net/meter.h"
-#include "net/tls/terminator.h"
 
 #define TYPE_LINES "application/x-ndjson"
 #define TYPE_EVENTS "text/event-stream"
 
 enum {
-	/* A watcher that is synced or blocked, with its socket in the kernel. */
-	WATCHER_BYTES = 2304,
+	/* A watcher that is synced or blocked, without its socket. */
+	WATCHER_BYTES = 384,
 	/* So many watchers are admitted, whatever other clients take. */
 	WATCHERS_MIN = 32,
 };
@@ -214,13 +214,14 @@ uint64_t ary_changes_watcher_bytes(const struct ary_changes *changes)
 {
 	const struct ary_grant *grant = changes->grant;
 
-	return WATCHER_BYTES + changes->prefix.size +
+	return WATCHER_BYTES + ary_clients_socket_bytes() + changes->prefix.size +
 	       (grant != NULL && grant->is_user ? ary_grant_bytes(grant) : 0);
 }
 
 uint64_t ary_changes_watchers_max(const struct ary_api *api)
 {
-	uint64_t each = WATCHER_BYTES + (api->options.is_encrypted ? ARY_TLS_SESSION_BYTES : 0);
+	uint64_t each = WATCHER_BYTES + ary_clients_socket_bytes() +
+			(api->options.is_encrypted ? ARY_TLS_SESSION_BYTES : 0);
 	uint64_t room = ary_less_u64(ary_clients_room(), ARY_BUDGETS_RESERVE_BYTES);
 
 	if (ary_memory_has_option(ARY_MEMORY_OPTION_WATCHERS))

@@ -150,6 +150,7 @@ static void limit_memory(struct import_job *job, struct ary_importer_options *op
 		return;
 	if (bytes_max > 0) {
 		options->caller_bytes = &job->user_bytes;
+		options->keeps_window = true; /* a full share of all users would end the import */
 	} else {
 		/* A grant that the client has narrowed is new for each request. */
 		job->charged = ary_grant_ref(grant->parent != NULL ? grant->parent : grant);
@@ -160,7 +161,7 @@ static void limit_memory(struct import_job *job, struct ary_importer_options *op
 				    : ary_budget_max(options->budget);
 		bytes_max = bytes_max / 16 * 7;
 	}
-	options->caller_bytes_max = ary_max_u64(bytes_max, 2 * ary_importer_base_bytes());
+	options->caller_bytes_max = ary_max_u64(bytes_max, 2 * ary_importer_base_bytes_max());
 }
 
 struct ary_importer_options ary_changes_importer_options(struct ary_api *api, struct ary_call *call)
@@ -225,7 +226,7 @@ static enum ary_step begin_body(struct ary_api *api, struct ary_call *call)
 	if (step != ARY_STEP_GO_ON)
 		return step;
 	job = call->work;
-	job->base_bytes = ary_importer_base_bytes();
+	job->base_bytes = ary_importer_first_base_bytes();
 	if (!ary_budget_take(ary_api_long_body_bytes(api), job->base_bytes))
 		return ary_problem_respond(
 			call, ARY_PROBLEM_TOO_MANY_BYTES,

@@ -6,8 +6,8 @@
 #include "api/message/context.h"
 #include "api/message/problem.h"
 #include "api/rate/shed.h"
-#include "store/core/listed.h"
 #include "base/memory/shortage.h"
+#include "store/core/listed.h"
 
 enum ary_status ary_cold_read_get(struct ary_store *store, struct ary_call *call,
 				  struct ary_bytes key, struct ary_value *out,

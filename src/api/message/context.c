@@ -45,7 +45,7 @@ struct ary_budget *ary_api_delete_bytes(struct ary_api *api)
 {
 	struct ary_budget *budget = ary_api_capped_bytes(api);
 
-	return budget == NULL || ary_budget_fits(budget, ary_importer_base_bytes())
+	return budget == NULL || ary_budget_fits(budget, ary_importer_base_bytes_max())
 		       ? budget
 		       : &api->delete_bytes;
 }

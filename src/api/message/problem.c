@@ -16,8 +16,8 @@
 #include "base/charclass.h"
 #include "base/check.h"
 #include "base/diag.h"
-#include "base/number.h"
 #include "base/memory/shortage.h"
+#include "base/number.h"
 
 /* Adds KEY to the problem *ROOT. Uses base64 (`key_b64`) if KEY is not UTF-8, which JSON requires,
  * or contains U+0000, at which many JSON parsers truncate a string. */

@@ -10,11 +10,11 @@
 #include "api/message/problem.h"
 #include "api/message/route.h"
 #include "base/alloc.h"
+#include "base/memory/memory.h"
 #include "base/number.h"
 #include "store/core/upload.h"
 #include "store/import/importer.h"
 #include "store/update/update.h"
-#include "base/memory/memory.h"
 
 enum {
 	REQUESTS_PER_STREAM = 16, /* a user may have so many open requests for each stream */

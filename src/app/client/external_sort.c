@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/number.h"
 #include "base/memory/memory.h"
+#include "base/number.h"
 
 enum { WINDOW_BYTES = 2048 };
 

@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 
+#include "base/memory/clients.h"
 #include "base/memory/memory.h"
 #include "env/cgroup.h"
 #include "env/pages.h"
@@ -21,7 +22,8 @@ static unsigned explicit_options(const struct ary_config *config)
 	       (is_set[ARY_OPTION_queue_bytes_max] ? ARY_MEMORY_OPTION_QUEUE : 0U) |
 	       (is_set[ARY_OPTION_connections_max] ? ARY_MEMORY_OPTION_CONNECTIONS : 0U) |
 	       (is_set[ARY_OPTION_watchers_max] ? ARY_MEMORY_OPTION_WATCHERS : 0U) |
-	       (is_set[ARY_OPTION_hot_bytes] ? ARY_MEMORY_OPTION_HOT : 0U);
+	       (is_set[ARY_OPTION_hot_bytes] ? ARY_MEMORY_OPTION_HOT : 0U) |
+	       (*config->peers == '\0' ? ARY_MEMORY_OPTION_NO_PEERS : 0U);
 }
 
 static void log_choice(const struct ary_config *config, const struct ary_cgroup_limits *found)
@@ -64,6 +66,7 @@ void ary_resources_apply(uint64_t command, struct ary_config *config)
 	if (config->threads == 0)
 		config->threads = ary_budgets_loops(config->memory_bytes, (unsigned)found.cpus);
 	ary_memory_set_limit(config->memory_bytes, explicit_options(config));
+	ary_clients_set_socket_bytes(found.socket_bytes);
 	ary_pages_set_arenas(ary_budgets_arenas(config->memory_bytes, (unsigned)found.cpus));
 	ary_pages_retain_freed(ary_memory_cap(ARY_MEMORY_FREED));
 	/* The program that `run` executes would inherit this setting. */

@@ -44,7 +44,7 @@ static void poll_memory(struct ary_memory_monitor *monitor)
 		return;
 	sample.whole_bytes = memory.whole_bytes;
 	sample.available_bytes = memory.available_bytes;
-	sample.own_bytes = ary_cgroup_read_own_bytes("") + ary_clients_queued_bytes();
+	sample.own_bytes = ary_cgroup_read_own_bytes("") + ary_clients_kernel_bytes();
 	ary_memory_set_keys_ceiling(ary_neighbors_judge(&monitor->neighbors, &sample));
 }
 

@@ -25,6 +25,7 @@
 #include "app/serve/exposure.h"
 #include "app/serve/fd_limits.h"
 #include "app/serve/ignored_variables.h"
+#include "app/serve/memory_monitor.h"
 #include "app/serve/signals.h"
 #include "app/serve/token_file.h"
 #include "base/diag.h"
@@ -37,7 +38,6 @@
 #include "net/socket.h"
 #include "store/cache/cache.h"
 #include "store/store.h"
-#include "app/serve/memory_monitor.h"
 
 enum {
 	/* How often to check whether another process has released the port or the directory. */

@@ -16,6 +16,8 @@ static const uint64_t SYSTEM_BYTES = 3 * MIB;
 static const uint64_t COMMIT_BYTES = 5 * MIB + 512 * KIB;
 /* The program's own heap, and one largest request. */
 static const uint64_t WORK_BYTES = 21 * MIB;
+/* A larger server has a pool of half of its limit without a loan. */
+static const uint64_t LOAN_BYTES_MAX = 6 * MIB;
 
 enum {
 	/* Keys also leave this fraction of the limit: for the margin, for larger buffers in a large
@@ -28,7 +30,7 @@ enum {
 	/* With this much spare memory, nothing is capped. */
 	AMPLE_MIB = 768,
 	/* The pool's share of that. */
-	POOL_MIB = 520,
+	POOL_MIB = 544,
 	LOOPS_MAX = 8,
 };
 
@@ -49,13 +51,13 @@ static const struct {
 	ROW(COMMIT,         COMMIT,     2 * MIB,    16 * MIB,       QUEUE),
 	ROW(FEED_TEXTS,     FEED_TEXTS, 256 * KIB,  4 * MIB,        NONE),
 	ROW(FEED_CHUNK,     FEED_CHUNK, 256 * KIB,  1 * MIB,        NONE),
-	ROW(FEED_READS,     FEED_READS, 0,          24 * MIB,       NONE),
-	ROW(HOT,            HOT,        256 * KIB,  16 * MIB,       HOT),
-	ROW(JWTS,           JWTS,       384 * KIB,  24 * MIB,       NONE),
-	ROW(SUBJECTS,       SUBJECTS,   128 * KIB,  8 * MIB,        NONE),
+	ROW(FEED_READS,     FEED_READS, 0,          20 * MIB,       NONE),
+	ROW(HOT,            HOT,        256 * KIB,  12 * MIB,       HOT),
+	ROW(JWTS,           JWTS,       384 * KIB,  16 * MIB,       NONE),
+	ROW(SUBJECTS,       SUBJECTS,   128 * KIB,  4 * MIB,        NONE),
 	ROW(PEERS,          PEERS,      2 * MIB,    80 * MIB,       NONE),
 	ROW(SNAPSHOT,       SNAPSHOT,   2 * MIB,    32 * MIB,       NONE),
-	ROW(READ_PLANS,     READ_PLANS, 1 * MIB,    16 * MIB,       NONE),
+	ROW(READ_PLANS,     READ_PLANS, 1 * MIB,    12 * MIB,       NONE),
 	ROW(SCAN_KEYS,      SCAN_KEYS,  1 * MIB,    4 * MIB,        NONE),
 	ROW(KEY_INDEX,      KEY_INDEX,  192 * KIB,  3 * MIB,        NONE),
 	ROW(ARCHIVE,        ARCHIVE,    192 * KIB,  3 * MIB,        NONE),
@@ -72,6 +74,7 @@ static const struct {
 	ROW(USERS_BODIES,   BODIES,     3 * MIB,    455 * MIB,      FLIGHT),
 	ROW(USER_BODIES,    BODIES,     512 * KIB,  400 * MIB,      FLIGHT),
 	ROW(IMPORT,         BODIES,     1 * MIB,    32 * MIB,       FLIGHT),
+	ROW(IMPORT_START,   BODIES,     192 * KIB,  2 * MIB,        FLIGHT),
 	ROW(JSON_TREE,      BODIES,     1600 * KIB, 50 * MIB,       FLIGHT),
 	ROW(TRANSACTION,    BODIES,     8 * MIB,    256 * MIB,      FLIGHT),
 	ROW(WARM_READ,      BODIES,     128 * KIB,  4 * MIB,        FLIGHT),
@@ -135,6 +138,13 @@ uint64_t ary_budgets_cap(enum ary_memory_use use, uint64_t spare_bytes, uint64_t
 		return UINT64_MAX;
 	return USES[use].floor_bytes +
 	       spare_bytes / KIB * (USES[use].share_bytes / KIB) / AMPLE_MIB;
+}
+
+uint64_t ary_budgets_loan_bytes(uint64_t limit_bytes, uint64_t spare_bytes)
+{
+	if (limit_bytes < SMALL_BYTES || spare_bytes == UINT64_MAX)
+		return 0;
+	return ary_min_u64(ary_budgets_cap(ARY_MEMORY_PEERS, spare_bytes, 0), LOAN_BYTES_MAX);
 }
 
 uint64_t ary_budgets_floor(enum ary_memory_use use)

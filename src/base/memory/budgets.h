@@ -6,7 +6,7 @@
  * This header has the arithmetic, as pure functions of one table. memory.h has the figures in
  * force. A *cap* is the most that one kind of buffer may take now.
  *
- * Two thirds of the spare memory are a *pool*, which clients and bodies take as they need it.
+ * Seven tenths of the spare memory are a *pool*, which clients and bodies take as they need it.
  * Neither has a share there: each may have what the other is measured not to use (clients.h).
  *
  * Threads: any.
@@ -48,6 +48,7 @@ enum ary_memory_use {
 	ARY_MEMORY_USERS_BODIES,   /* the large bodies of all users with JWTs */
 	ARY_MEMORY_USER_BODIES,	   /* the large bodies of one user */
 	ARY_MEMORY_IMPORT,	   /* the writes in flight of one import or prefix delete */
+	ARY_MEMORY_IMPORT_START,   /* the part of that with which an import begins */
 	ARY_MEMORY_JSON_TREE,	   /* one parsed change */
 	ARY_MEMORY_TRANSACTION,	   /* the log lines of one transaction */
 	ARY_MEMORY_WARM_READ,	   /* a record that an event loop reads without a charge */
@@ -63,7 +64,7 @@ enum ary_memory_use {
 	ARY_MEMORY_USES
 };
 
-/* The options that win over caps, as bits. */
+/* The options that change caps, as bits. */
 enum ary_memory_option {
 	ARY_MEMORY_OPTION_NONE = 0,
 	ARY_MEMORY_OPTION_FLIGHT = 1,
@@ -71,6 +72,7 @@ enum ary_memory_option {
 	ARY_MEMORY_OPTION_CONNECTIONS = 4,
 	ARY_MEMORY_OPTION_WATCHERS = 8,
 	ARY_MEMORY_OPTION_HOT = 16,
+	ARY_MEMORY_OPTION_NO_PEERS = 32, /* see ary_budgets_loan_bytes */
 };
 
 /* Waiters, watchers and bodies leave so much of the pool to other connections. */
@@ -93,6 +95,10 @@ bool ary_budgets_is_ample(uint64_t spare_bytes);
  * options limit USE. ARY_MEMORY_CLIENTS has a cap at any limit, as no option bounds socket buffers.
  * That cap is for bodies at their floor. */
 uint64_t ary_budgets_cap(enum ary_memory_use use, uint64_t spare_bytes, uint64_t client_bytes);
+
+/* What a server without peers adds to the cap of its clients, out of ARY_MEMORY_PEERS. Nothing if
+ * the floors exceed LIMIT_BYTES anyway. */
+uint64_t ary_budgets_loan_bytes(uint64_t limit_bytes, uint64_t spare_bytes);
 
 /* The cap of USE without spare memory. */
 uint64_t ary_budgets_floor(enum ary_memory_use use);

@@ -14,7 +14,7 @@
  * - GET: its response. A value also counts with its record, and a large value with one part.
  * - A transaction: up to 3 times its body, and 1 KiB for each change.
  * - PATCH: the patch, the stored record, the result, and 24 to 48 bytes for each JSON member.
- * - An upload of lines: 1 to 4 MiB, and 3 times a long line.
+ * - An upload of lines: 192 KiB to 4 MiB, and a long line; 3 times, once that is complete.
  * - A prefix delete: like an upload of lines, but only while the budget is capped.
  *
  * Threads: one at a time for each charge. */

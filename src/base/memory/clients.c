@@ -9,6 +9,7 @@
 static _Atomic uint64_t client_bytes;
 static _Atomic uint64_t queued_bytes;
 static _Atomic uint64_t pooled_body_bytes; /* beyond the floor of the bodies */
+static _Atomic uint64_t socket_bytes, socket_count;
 
 /* If BYTES is less than BEFORE, the unsigned sums wrap around to the right values. */
 static void change(uint64_t before, uint64_t bytes)
@@ -40,6 +41,26 @@ void ary_clients_note_bodies(uint64_t bytes)
 
 	if (pooled != pooled_body_bytes)
 		pooled_body_bytes = pooled;
+}
+
+void ary_clients_set_socket_bytes(uint64_t bytes)
+{
+	socket_bytes = bytes;
+}
+
+uint64_t ary_clients_socket_bytes(void)
+{
+	return socket_bytes;
+}
+
+void ary_clients_note_sockets(uint64_t count)
+{
+	socket_count = count;
+}
+
+uint64_t ary_clients_kernel_bytes(void)
+{
+	return queued_bytes + socket_count * socket_bytes;
 }
 
 uint64_t ary_clients_bytes(void)

@@ -42,6 +42,17 @@ void ary_clients_change_queued(uint64_t before, uint64_t bytes);
 /* Notes that all bodies hold BYTES. */
 void ary_clients_note_bodies(uint64_t bytes);
 
+/* What a socket takes in the kernel without its buffers, which is part of each client's charge.
+ * It depends on the kernel, and is 0 until it is set. */
+void ary_clients_set_socket_bytes(uint64_t bytes);
+uint64_t ary_clients_socket_bytes(void);
+
+/* Notes that COUNT sockets are open. */
+void ary_clients_note_sockets(uint64_t count);
+
+/* The sockets with their buffers, which the resident memory of the process does not show. */
+uint64_t ary_clients_kernel_bytes(void);
+
 /* All that clients hold, and the part of it in socket buffers. */
 uint64_t ary_clients_bytes(void);
 uint64_t ary_clients_queued_bytes(void);

@@ -36,6 +36,9 @@ static void set_caps(void)
 					       ? UINT64_MAX
 					       : ary_budgets_cap(use, spare, clients);
 
+			if (use == ARY_MEMORY_CLIENTS &&
+			    ary_memory_has_option(ARY_MEMORY_OPTION_NO_PEERS))
+				cap += ary_budgets_loan_bytes(limit, spare);
 			if (cap != ary_memory_cap(use))
 				inverted_caps[use] = ~cap;
 		}

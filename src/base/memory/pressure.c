@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/memory/memory.h"
 #include "base/memory/clients.h"
+#include "base/memory/memory.h"
 
 enum { POLL_MS = 5, UNMEASURED_BYTES_MAX = 128 * 1024, PAGE_BYTES_MIN = 4096 };
 
@@ -30,7 +30,7 @@ bool ary_pressure_applies(void)
 
 static bool has_room(uint64_t bytes)
 {
-	return host->resident_bytes() + ary_clients_queued_bytes() + bytes <=
+	return host->resident_bytes() + ary_clients_kernel_bytes() + bytes <=
 	       ary_memory_resident_max();
 }
 

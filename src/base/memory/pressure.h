@@ -3,7 +3,7 @@
  * memory for ordinary work. But a line of the log may have megabytes, each thread that reads it
  * needs a copy, and a request may overdraw its budget. All that must not happen at once.
  *
- * So such memory is claimed first. A claim is granted if the resident memory, the socket buffers
+ * So such memory is claimed first. A claim is granted if the resident memory, the sockets
  * and all claims stay below ary_budgets_resident_bytes. The commit thread makes no claims, as that
  * ceiling leaves room for it. Nothing is measured or refused while the bodies have no cap.
  *

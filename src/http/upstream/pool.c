@@ -5,8 +5,8 @@
 
 #include "base/alloc.h"
 #include "net/buffers.h"
-#include "net/socket.h"
 #include "net/meter.h"
+#include "net/socket.h"
 
 struct ary_pool_socket {
 	struct ary_upstream_socket polled; /* must be first */

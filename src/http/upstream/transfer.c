@@ -9,12 +9,12 @@
 #include "api/proxy/proxy_headers.h"
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/memory/clients.h"
 #include "base/memory/memory.h"
 #include "base/number.h"
 #include "http/upstream/client_private.h"
 #include "http/upstream/trust.h"
 #include "net/buffers.h"
-#include "base/memory/clients.h"
 
 enum {
 	SHORT_BYTES_MAX = 64 * 1024,

@@ -443,8 +443,8 @@ static void read_next(struct ary_watchers *watchers, struct ary_watcher *watcher
 		ary_watcher_move(watchers, watcher, ARY_WATCHER_FETCHING);
 		return;
 	}
-	if (!ary_watchers_have_room(watchers) && ary_watcher_has_priority(watcher))
-		ary_watchers_preempt(watchers);
+	if (!ary_watchers_have_room(watchers))
+		ary_watchers_preempt(watchers, watcher);
 	if (!ary_watchers_have_room(watchers)) {
 		ary_watcher_note_starved(watchers, watcher);
 		read_later(watchers, watcher);

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: MIT */
 /* Decides which watchers wait for memory, and for how long. */
 #include "base/diag.h"
-#include "base/memory/pressure.h"
-#include "base/number.h"
-#include "http/watch/watchers_private.h"
 #include "base/memory/clients.h"
 #include "base/memory/memory.h"
+#include "base/memory/pressure.h"
 #include "base/memory/shortage.h"
+#include "base/number.h"
+#include "http/watch/watchers_private.h"
 
-enum { WARNING_AFTER_MS = 1000, WARNING_INTERVAL_MS = 10 * 1000 };
+enum { WARNING_AFTER_MS = 1000, WARNING_INTERVAL_MS = 10 * 1000, PREEMPT_INTERVAL_MS = 250 };
 
 /* Watchers may send, whatever else fills the room, while all sockets hold no more than this. */
 enum { QUEUED_BYTES_MIN = 2 * 1024 * 1024 };
@@ -55,23 +55,37 @@ static uint64_t preemptible_bytes(const struct ary_watcher *watcher)
 		       : chunk->charged_bytes / chunk->refs;
 }
 
-void ary_watchers_preempt(struct ary_watchers *watchers)
+static bool has_stalled(const struct ary_watchers *watchers, const struct ary_watcher *watcher)
 {
-	uint64_t kept_bytes = ary_budget_max(watchers->options.flight_bytes) / 4;
-	uint64_t bytes = 0;
+	return !watcher->awaits_room && watchers->now_ms - watcher->sent_ms >= ARY_METER_STALLED_MS;
+}
+
+void ary_watchers_preempt(struct ary_watchers *watchers, const struct ary_watcher *watcher)
+{
+	const struct ary_budget *flight_bytes = watchers->options.flight_bytes;
+	const bool has_priority = ary_watcher_has_priority(watcher);
+	uint64_t kept_bytes = ary_budget_max(flight_bytes) / 4, bytes = 0;
 	struct ary_watcher *next;
 
+	if (!has_priority) {
+		if (!ary_budget_is_capped(flight_bytes) ||
+		    watchers->now_ms < watchers->preempts_from_ms)
+			return;
+		watchers->preempts_from_ms = watchers->now_ms + PREEMPT_INTERVAL_MS;
+	}
 	for (const struct ary_watcher *slow = TAILQ_FIRST(&watchers->others); slow != NULL;
 	     slow = TAILQ_NEXT(slow, link))
 		bytes += preemptible_bytes(slow);
 	for (struct ary_watcher *slow = TAILQ_FIRST(&watchers->others);
-	     slow != NULL && bytes > kept_bytes && !ary_watchers_have_room(watchers); slow = next) {
+	     slow != NULL && bytes > kept_bytes &&
+	     !(has_priority && ary_watchers_have_room(watchers));
+	     slow = next) {
 		uint64_t share = preemptible_bytes(slow);
 
 		next = TAILQ_NEXT(slow, link);
-		bytes = ary_less_u64(bytes, share);
-		if (share == 0)
+		if (share == 0 || !(has_priority || has_stalled(watchers, slow)))
 			continue;
+		bytes = ary_less_u64(bytes, share);
 		ary_watcher_destroy(watchers, slow, true);
 		ary_shortage_note(ARY_SHORTAGE_EVICTION);
 	}
@@ -90,6 +104,8 @@ void ary_watcher_note_starved(struct ary_watchers *watchers, struct ary_watcher 
 	    watchers->now_ms < watchers->warns_from_ms)
 		return;
 	watchers->warns_from_ms = watchers->now_ms + WARNING_INTERVAL_MS;
+	/* As after a refusal, stalled clients then give up their memory. */
+	ary_shortage_note(ARY_SHORTAGE_REQUEST);
 	ary_diag(ARY_DIAG_WARN, "changes_delayed",
 		 "error=\"a change feed or backup waits for memory\" hint=\"send fewer large "
 		 "requests, or raise the memory limit or --flight-bytes-max\"");

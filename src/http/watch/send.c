@@ -8,11 +8,11 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/memory/charge.h"
+#include "base/memory/clients.h"
+#include "base/memory/shortage.h"
 #include "http/watch/watchers_private.h"
 #include "net/buffers.h"
 #include "net/socket.h"
-#include "base/memory/clients.h"
-#include "base/memory/shortage.h"
 
 /* Room for the size line of an HTTP chunk, which is filled in once the text is complete. */
 enum { CHUNK_HEAD_BYTES = 18 };
@@ -173,11 +173,17 @@ enum ary_sent ary_watcher_send(struct ary_watchers *watchers, struct ary_watcher
 		return ARY_SENT_GONE;
 	if (sent == bytes.size)
 		return ARY_SENT_ALL;
-	if (sent == 0 && frame->is_optional) {
+	/* A watcher that only awaits room keeps a shared frame. If it left that out, it would later
+	 * read a chunk of its own. */
+	bool may_skip = sent == 0 && frame->is_optional;
+	bool has_chunk = (!may_skip || (watcher->awaits_room && frame->is_fanned_out)) &&
+			 make_chunk(watchers, frame);
+
+	if (!has_chunk && may_skip) {
 		block(watchers, watcher);
 		return ARY_SENT_NONE;
 	}
-	if (!make_chunk(watchers, frame)) {
+	if (!has_chunk) {
 		ary_shortage_note(ARY_SHORTAGE_EVICTION);
 		ary_watcher_destroy(watchers, watcher, true);
 		return ARY_SENT_GONE;

@@ -295,6 +295,7 @@ static void deliver_topic(struct ary_watchers *watchers, struct ary_topic *topic
 		return;
 	}
 	frame.is_optional = true;
+	frame.is_fanned_out = TAILQ_NEXT(TAILQ_FIRST(&topic->members), link) != NULL;
 	for (struct ary_watcher *watcher = TAILQ_FIRST(&topic->members); watcher != NULL;
 	     watcher = next) {
 		next = TAILQ_NEXT(watcher, link);

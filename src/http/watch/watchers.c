@@ -10,12 +10,12 @@
 #include "api/changes/feed.h"
 #include "api/rate/rate.h"
 #include "base/alloc.h"
+#include "base/memory/clients.h"
+#include "base/memory/memory.h"
 #include "base/memory/pressure.h"
 #include "env/env.h"
 #include "http/watch/watchers_private.h"
 #include "net/socket.h"
-#include "base/memory/clients.h"
-#include "base/memory/memory.h"
 #include "net/tls/terminator.h"
 
 enum {

@@ -11,7 +11,7 @@
  *
  * Backpressure: if a socket is full, the thread buffers at most one chunk for it, and reads the log
  * again later. A watcher is disconnected if it takes nothing for `reply_timeout_ms`, or if there is
- * no memory for its chunk, or if a backup needs that memory. A feed that lacks the memory to read a
+ * no memory for its chunk, or if another needs that memory. A feed that lacks the memory to read a
  * line pauses, also for at most `reply_timeout_ms`. So do sends while the sockets of all clients
  * hold too much (base/memory/clients.h). The thread itself never waits for memory.
  * Threads: any may subscribe, await a key and drain; start and stop belong to one thread. */

@@ -144,9 +144,10 @@ struct ary_watchers {
 	uint64_t found;	   /* how many changes the last poll of the live feed found */
 	/* size of the change lines collected for all watchers' topics since the last Mark */
 	uint64_t text_bytes;
-	uint64_t warns_from_ms;	 /* when a wait for memory may be logged again */
-	bool is_awaiting;	 /* the store will notify us of the next change */
-	atomic_bool is_notified; /* set by the commit thread: there are new changes */
+	uint64_t warns_from_ms;	   /* when a wait for memory may be logged again */
+	uint64_t preempts_from_ms; /* when stalled watchers may be looked for again */
+	bool is_awaiting;	   /* the store will notify us of the next change */
+	atomic_bool is_notified;   /* set by the commit thread: there are new changes */
 	/* The list of the topics (watched prefixes or keys) that have something to deliver. When
 	 * the live feed reaches its next Mark, the watchers of these topics get the collected
 	 * changes and that Mark. Until then, they must get no other Mark. */
@@ -168,7 +169,8 @@ struct ary_watch_frame {
 	struct ary_bytes bytes; /* the part of `text` to send */
 	struct ary_watch_chunk *chunk;
 	bool is_optional; /* the frame may be left out for a watcher whose socket is already full */
-	bool has_priority; /* the budget had room before the read, and cannot refuse now */
+	bool is_fanned_out; /* it goes to several watchers */
+	bool has_priority;  /* the budget had room before the read, and cannot refuse now */
 };
 
 enum ary_sent {
@@ -225,9 +227,10 @@ bool ary_watchers_have_room(const struct ary_watchers *watchers);
 /* Whether WATCHER's reply ends, and its client may read all keys: a backup, export or move. */
 bool ary_watcher_has_priority(const struct ary_watcher *watcher);
 
-/* Disconnects slow watchers to make room for one with priority, which they could starve. The
- * longest blocked go first. Slow watchers may keep a quarter of the budget. */
-void ary_watchers_preempt(struct ary_watchers *watchers);
+/* Disconnects slow watchers that starve WATCHER of room. The longest blocked go first, and they may
+ * keep a quarter of the budget. Unless WATCHER has priority, only stalled watchers go, and only
+ * while memory is short. */
+void ary_watchers_preempt(struct ary_watchers *watchers, const struct ary_watcher *watcher);
 
 /* Whether a read that failed with STATUS may succeed once other requests have ended. */
 bool ary_watch_awaits_memory(enum ary_status status);

@@ -14,12 +14,12 @@
 #include <sys/socket.h>
 
 #include "base/alloc.h"
+#include "base/memory/clients.h"
 #include "env/env.h"
 #include "net/buffers.h"
 #include "net/socket.h"
-#include "net/tls/tls_private.h"
-#include "base/memory/clients.h"
 #include "net/tls/terminator.h"
+#include "net/tls/tls_private.h"
 
 enum {
 	/* The largest TLS record. */

@@ -27,7 +27,7 @@
 
 /* What a connection is charged (base/memory/clients.h): with its session and its socket pair, or
  * after the end of its session. */
-enum { ARY_TLS_SESSION_BYTES = 19 * 1024, ARY_TLS_CLOSING_BYTES = 2 * 1024 };
+enum { ARY_TLS_SESSION_BYTES = 17 * 1024, ARY_TLS_CLOSING_BYTES = 2 * 1024 };
 
 struct ary_tls_terminator;
 

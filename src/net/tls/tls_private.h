@@ -13,9 +13,9 @@
 #include "base/attr.h"
 #include "base/bytes.h"
 #include "net/client_address.h"
+#include "net/meter.h"
 #include "net/poller.h"
 #include "net/sender.h"
-#include "net/meter.h"
 #include "net/tls/credentials.h"
 
 /* Wraps BYTES for GnuTLS. GnuTLS only reads them, but its pointer type is not const. */

@@ -5,6 +5,7 @@
 
 #include "base/diag.h"
 #include "base/memory/memory.h"
+#include "base/memory/shortage.h"
 #include "base/number.h"
 #include "change/restoring.h"
 #include "env/pages.h"
@@ -12,7 +13,6 @@
 #include "log/lock_mark.h"
 #include "log/placement_map.h"
 #include "store/core/state.h"
-#include "base/memory/shortage.h"
 
 enum {
 	/* What a key is taken to cost beyond its bytes, until its group is applied. */

@@ -7,7 +7,12 @@
 #include "base/number.h"
 #include "store/import/importer_private.h"
 
-uint64_t ary_importer_base_bytes(void)
+uint64_t ary_importer_first_base_bytes(void)
+{
+	return ary_memory_fit(ARY_MEMORY_IMPORT_START, ARY_IMPORTER_BASE_BYTES);
+}
+
+uint64_t ary_importer_base_bytes_max(void)
 {
 	return ary_memory_fit(ARY_MEMORY_IMPORT, ARY_IMPORTER_BASE_BYTES);
 }
@@ -45,4 +50,32 @@ void ary_importer_refund(struct ary_importer *importer, uint64_t bytes)
 	if (importer->options.caller_bytes != NULL)
 		atomic_fetch_sub(importer->options.caller_bytes, bytes);
 	importer->charged_bytes -= bytes;
+}
+
+enum ary_status ary_importer_raise_base(struct ary_importer *importer, uint64_t bytes,
+					struct ary_error *err)
+{
+	uint64_t more = ary_less_u64(ary_min_u64(bytes, ary_importer_base_bytes_max()),
+				     importer->base_bytes);
+	enum ary_status status = more > 0 ? ary_importer_charge(importer, more, err) : ARY_OK;
+	if (status == ARY_OK)
+		importer->base_bytes += more;
+	return status;
+}
+
+void ary_importer_widen(struct ary_importer *importer)
+{
+	const struct ary_importer_options *options = &importer->options;
+	uint64_t more = ary_less_u64(ary_importer_base_bytes_max(), importer->base_bytes);
+	struct ary_error err;
+	if (more == 0 || options->keeps_window || importer->line_bytes > 0)
+		return;
+	if (options->budget != NULL &&
+	    !ary_budget_fits(options->budget, more + ary_budget_max(options->budget) / 2))
+		return;
+	if (options->caller_bytes != NULL &&
+	    atomic_load(options->caller_bytes) + more > options->caller_bytes_max / 2)
+		return;
+	enum ary_status ignored = ary_importer_raise_base(importer, UINT64_MAX, &err);
+	(void)ignored;
 }

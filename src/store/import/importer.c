@@ -21,6 +21,8 @@
 enum {
 	/* Limits the memory for consecutive Resets, and so the time to sort their prefixes. */
 	RESET_BYTES_MAX = 256 * 1024,
+	/* The base is at least so many times their size. It also has `mirrored`, and a window. */
+	RESET_COPIES = 4,
 };
 
 /* ---- Opening and freeing ---- */
@@ -32,7 +34,7 @@ enum ary_status ary_importer_open(const struct ary_importer_options *options,
 	if (importer == NULL)
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for changes");
 	importer->options = *options;
-	importer->base_bytes = ary_importer_base_bytes();
+	importer->base_bytes = ary_importer_first_base_bytes();
 	enum ary_status status = ARY_OK;
 	if (!ary_buf_append(&importer->by, options->by))
 		status = ary_fail(err, ARY_NO_MEMORY, "no memory for changes");
@@ -317,6 +319,9 @@ static enum ary_status apply_reset(struct ary_importer *importer, const struct a
 	importer->reset_bytes += sizeof(struct ary_prefix) + 2 * line->key.size;
 	if (importer->resets.count > 0 && importer->reset_bytes > RESET_BYTES_MAX)
 		return ary_fail(err, ARY_TOO_LARGE, "there are too many Resets in a row");
+	status = ary_importer_raise_base(importer, RESET_COPIES * importer->reset_bytes, err);
+	if (status != ARY_OK)
+		return status;
 	bool needs_check = !importer->is_first_run && importer->options.store != NULL &&
 			   !ary_prefixes_contain(&importer->mirrored, line->key);
 	if (!ary_prefixes_add(&importer->resets, line->key) ||
@@ -405,6 +410,7 @@ struct stale_keys {
 	const struct ary_importer *importer;
 	uint64_t seq_max;
 	struct ary_buf keys;
+	size_t count;
 	bool has_failed;
 };
 
@@ -415,6 +421,7 @@ static bool note_stale_key(void *context, struct ary_bytes key, uint64_t seq)
 	if (seq > stale->seq_max || ary_importer_is_protected(stale->importer, key) ||
 	    ary_importer_is_exempt(stale->importer, key))
 		return true;
+	stale->count++;
 	stale->has_failed = !ary_buf_append(&stale->keys, (struct ary_bytes){(const uint8_t *)&head,
 									     sizeof(head)}) ||
 			    !ary_buf_append(&stale->keys, key);
@@ -444,7 +451,7 @@ static enum ary_status remove_stale_keys(struct ary_importer *importer, struct a
 }
 
 /* Removes the keys not written since the Reset, one page at a time to let other clients run. */
-static enum ary_status sweep(struct ary_importer *importer)
+static enum ary_status sweep(struct ary_importer *importer, struct ary_error *err)
 {
 	struct stale_keys stale = {.importer = importer, .seq_max = importer->reset_seq};
 	enum ary_status status =
@@ -452,8 +459,15 @@ static enum ary_status sweep(struct ary_importer *importer)
 	if (status == ARY_OK && stale.has_failed)
 		status = ARY_NO_MEMORY;
 	if (status == ARY_OK)
+		status = ary_importer_raise_base(importer,
+						 stale.count * sizeof(struct ary_importer_slot) +
+							 stale.keys.size,
+						 err);
+	if (status == ARY_OK)
 		status = remove_stale_keys(importer, ary_buf_view(&stale.keys));
 	ary_buf_release(&stale.keys);
+	if (status == ARY_NO_MEMORY)
+		return ary_fail(err, status, "no memory to delete what a Reset replaces");
 	return status;
 }
 
@@ -486,11 +500,8 @@ static enum ary_importer_state step_sweep(struct ary_importer *importer)
 	if (!check_incomplete(importer))
 		return ARY_IMPORTER_FULL;
 	enum ary_status status = check_resets(importer, &err);
-	if (status == ARY_OK && importer->options.store != NULL) {
-		status = sweep(importer);
-		if (status != ARY_OK)
-			(void)ary_fail(&err, status, "no memory to delete what a Reset replaces");
-	}
+	if (status == ARY_OK && importer->options.store != NULL)
+		status = sweep(importer, &err);
 	if (status != ARY_OK) {
 		ary_importer_fail(importer, importer->report.lines, status, &err);
 		return ARY_IMPORTER_FULL;

@@ -42,13 +42,15 @@
 #include "change/change.h"
 #include "store/store.h"
 
-/* The bytes that every importer charges to its memory budget, for writes in flight and short
- * lines. */
+/* An importer's *base* is its charge for writes in flight and short lines. Its window of writes
+ * follows from that. */
 enum { ARY_IMPORTER_BASE_BYTES = 4 * 1024 * 1024 };
 
-/* ARY_IMPORTER_BASE_BYTES, or less while memory is short. An importer that opens then has fewer
- * writes in flight. */
-uint64_t ary_importer_base_bytes(void);
+/* The base with which an importer opens, and the most to which that grows. Both are
+ * ARY_IMPORTER_BASE_BYTES, or less while memory is short. The base grows once the window is full,
+ * if half of the budget stays free. */
+uint64_t ary_importer_first_base_bytes(void);
+uint64_t ary_importer_base_bytes_max(void);
 
 struct ary_importer;
 
@@ -81,6 +83,7 @@ struct ary_importer_options {
 	 * until the importer is closed. NULL: only `budget` counts. */
 	_Atomic uint64_t *caller_bytes;
 	uint64_t caller_bytes_max;
+	bool keeps_window; /* the base does not grow just for speed */
 	uint64_t key_bytes_max;
 	uint64_t value_bytes_max;
 	enum ary_durability durability; /* the durability that every imported write asks for */

@@ -10,11 +10,11 @@
 #include "base/hash.h"
 #include "base/prefix_set.h"
 #include "change/change.h"
-#include "log/placement_map.h"
 #include "change/object_splitter.h"
 #include "change/transcode.h"
 #include "env/thread.h"
 #include "index/index.h"
+#include "log/placement_map.h"
 #include "store/core/upload.h"
 #include "store/import/importer.h"
 
@@ -147,7 +147,7 @@ struct ary_importer {
 	struct ary_buf by;		   /* the writes' author; `options.by` points to it */
 	struct ary_importer_report report; /* the statistics, except those in `results` */
 	struct ary_buf scratch;
-	uint64_t base_bytes;	/* ary_importer_base_bytes at the open */
+	uint64_t base_bytes;	/* see ARY_IMPORTER_BASE_BYTES */
 	uint64_t charged_bytes; /* total bytes charged to the budget */
 	/* how much of `charged_bytes` is for buffering the current line, if that line is long */
 	uint64_t line_bytes;
@@ -245,6 +245,13 @@ void ary_importer_free(struct ary_importer *importer);
 ARY_MUST_CHECK enum ary_status ary_importer_charge(struct ary_importer *importer, uint64_t bytes,
 						   struct ary_error *err);
 void ary_importer_refund(struct ary_importer *importer, uint64_t bytes);
+
+/* Raises the base to BYTES, or to ary_importer_base_bytes_max. Fails as ary_importer_charge. */
+ARY_MUST_CHECK enum ary_status ary_importer_raise_base(struct ary_importer *importer,
+						       uint64_t bytes, struct ary_error *err);
+
+/* Raises the base to its maximum, if the budget and the caller's share then stay half free. */
+void ary_importer_widen(struct ary_importer *importer);
 
 /* Fails the import with STATUS and ERR at the input line with number LINE. */
 void ary_importer_fail(struct ary_importer *importer, uint64_t line, enum ary_status status,

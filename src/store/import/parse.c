@@ -8,7 +8,7 @@
 #include "store/import/importer_private.h"
 
 enum {
-	/* A long line is in memory three times: as it arrived, decoded, and in its write. */
+	/* A complete line is in memory three times: as it arrived, decoded, and in its write. */
 	LINE_COPIES = 3,
 	/* After decoding this much compressed input, the thread yields to other clients. */
 	STEP_BYTES = 1024 * 1024,
@@ -26,8 +26,21 @@ static uint64_t next_line(const struct ary_importer *importer)
 	return importer->report.lines + !importer->is_in_line;
 }
 
-/* Makes room for MORE bytes in `importer->line`. Only a long line is charged to the budget. It is
- * charged LINE_COPIES times, because it will be in memory that often. */
+/* Charges COPIES of a line of SIZE bytes to the budget, if the line is long. */
+static enum ary_status charge_line(struct ary_importer *importer, uint64_t size, unsigned copies,
+				   struct ary_error *err)
+{
+	uint64_t bytes = size > short_line_bytes(importer) ? size * copies : 0;
+	if (bytes <= importer->line_bytes)
+		return ARY_OK;
+	enum ary_status status = ary_importer_charge(importer, bytes - importer->line_bytes, err);
+	if (status == ARY_OK)
+		importer->line_bytes = bytes;
+	return status;
+}
+
+/* Makes room for MORE bytes in `importer->line`. The spare capacity of a long line is never
+ * touched, so it takes no memory. */
 static enum ary_status reserve_line(struct ary_importer *importer, size_t more,
 				    struct ary_error *err)
 {
@@ -36,18 +49,10 @@ static enum ary_status reserve_line(struct ary_importer *importer, size_t more,
 	if (needed > ARY_CHANGE_LINE_BYTES_MAX)
 		return ary_fail(err, ARY_TOO_LARGE, "the line is longer than %d bytes",
 				ARY_CHANGE_LINE_BYTES_MAX);
-	/* The spare capacity of a long line is never touched, so it takes no memory. */
-	uint64_t bytes = needed > short_line_bytes(importer) ? (uint64_t)needed * LINE_COPIES : 0;
-	if (bytes > importer->line_bytes) {
-		enum ary_status status =
-			ary_importer_charge(importer, bytes - importer->line_bytes, err);
-		if (status != ARY_OK)
-			return status;
-		importer->line_bytes = bytes;
-	}
-	if (!ary_buf_reserve(line, more))
+	enum ary_status status = charge_line(importer, needed, 1, err);
+	if (status == ARY_OK && !ary_buf_reserve(line, more))
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for a line");
-	return ARY_OK;
+	return status;
 }
 
 /* Appends BYTES to the incomplete object in `line`. Returns false if the import has failed. */
@@ -116,7 +121,9 @@ static void parse_object(struct ary_importer *importer)
 	if (!is_line_end && !buffer(importer, ary_bytes_of("\n")))
 		return;
 	const struct ary_bytes line = normalize_line(importer);
-	enum ary_status status = ary_change_decode(line, &importer->scratch, &change, &err);
+	enum ary_status status = charge_line(importer, line.size, LINE_COPIES, &err);
+	if (status == ARY_OK)
+		status = ary_change_decode(line, &importer->scratch, &change, &err);
 	/* The server takes an array for a transaction only if it is plain text. */
 	if (line.data[0] == '[' && !ary_transcode_is_plain(&importer->transcoder))
 		status = ary_fail(&err, ARY_CORRUPT,

@@ -50,6 +50,8 @@ bool ary_importer_has_room(struct ary_importer *importer)
 {
 	if (!has_room(importer))
 		poll_results(importer);
+	if (!has_room(importer))
+		ary_importer_widen(importer);
 	return has_room(importer) &&
 	       importer->sent_count - importer->step_begin < ARY_IMPORTER_STEP_WRITES;
 }

@@ -76,7 +76,7 @@ static long ask(struct rest *rest, const char *method, const char *target, struc
 	return status;
 }
 
-/* Beside these keys, the budget of requests is about 10 MiB. With two event loops, the one that
+/* Beside these keys, the budget of requests is about 11 MiB. With two event loops, the one that
  * runs late would have the youngest connections, whenever they were opened. */
 static int setup(void **state)
 {
@@ -120,7 +120,7 @@ TEST(largest_requests_succeed_alone_and_get_503_while_uploads_hold_the_memory)
 	for (size_t i = 0; i < sizeof(reads) / sizeof(reads[0]); i++)
 		rest_expect(rest, "GET", reads[i], 503);
 	rest_expect(rest, "POST", "/keys/k0?incr", 503);
-	assert_int_equal(ask(rest, "PATCH", "/keys/doc", document(1)), 503);
+	assert_int_equal(ask(rest, "PATCH", "/keys/doc", document(110000)), 503);
 	assert_int_equal(ask(rest, "POST", "/changes", transaction(1, 2 * MIB)), 503);
 	rest_expect_put(rest, "/keys/small", "1", 1, 201);
 	for (int i = 0; i < UPLOADS; i++)
@@ -151,7 +151,7 @@ TEST(prefix_delete_succeeds_while_stalled_uploads_fill_the_budget)
 		assert_true(wire_send(fds[i], body, sizeof(body)));
 	}
 	rest_expect_flight(rest, (uint64_t)2 * UPLOADS * MIB);
-	assert_int_equal(ask(rest, "POST", "/changes", line(1)), 503);
+	assert_int_equal(ask(rest, "POST", "/changes", line(MIB)), 503);
 	rest_expect(rest, "DELETE", "/keys?prefix=gone", 200);
 	rest_expect(rest, "GET", "/keys/gone", 404);
 	for (int i = 0; i < 2 * UPLOADS; i++)

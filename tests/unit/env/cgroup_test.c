@@ -233,3 +233,23 @@ TEST(corrupt_cgroup_files_never_give_more_than_host_memory_or_zero_cpus)
 		put(files[i][0], files[i][1]);
 	}
 }
+
+TEST(socket_takes_less_only_in_a_group_of_a_kernel_before_6_12)
+{
+	static const struct {
+		const char *release, *limit;
+		uint64_t bytes;
+	} rows[] = {
+		{"6.1.0-40-amd64\n", "67108864\n", 1536}, {"5.15.0\n", "67108864\n", 1536},
+		{"6.12.57+deb13\n", "67108864\n", 4096},  {"7.0.1\n", "67108864\n", 4096},
+		{"6.1.0-40-amd64\n", "max\n", 4096},	  {"", "67108864\n", 4096},
+	};
+
+	put("proc/self/cgroup", "0::/\n");
+	put("proc/self/mountinfo", MOUNTS_V2);
+	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+		put("proc/sys/kernel/osrelease", rows[i].release);
+		put("cg/memory.max", rows[i].limit);
+		assert_int_equal(ary_cgroup_read_limits(root.path).socket_bytes, rows[i].bytes);
+	}
+}

@@ -8,10 +8,10 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "base/memory/memory.h"
-#include "lib/test.h"
 #include "base/memory/clients.h"
+#include "base/memory/memory.h"
 #include "base/memory/shortage.h"
+#include "lib/test.h"
 
 enum { SLOTS = 3, CONNECTIONS = 6, LOOPS = 2, KIB = 1024, MIB = 1024 * KIB };
 
@@ -214,7 +214,7 @@ TEST(waiter_is_charged_little_and_stays_open_after_its_response_only_with_much_r
 		ary_clients_charge(&slots[i].charged_bytes, MIB);
 	slots[2].has_replied = true;
 	assert_true(waits(0) && waits(1) && waits(2));
-	assert_in_range(ary_clients_bytes(), MIB + 20 * KIB, MIB + 21 * KIB);
+	assert_in_range(ary_clients_bytes(), MIB + 17 * KIB, MIB + 18 * KIB);
 	assert_true(ary_slot_wake(&all, &slots[0]));
 	assert_int_equal(slots[0].charged_bytes, MIB);
 	ary_clients_charge(&charge, 2 * MIB);

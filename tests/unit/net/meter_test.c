@@ -272,5 +272,5 @@ TEST(counts_and_caps_are_exact_after_threads_have_changed_them_at_once)
 	for (int i = 0; i < 3; i++)
 		ary_thread_join(&threads[i]);
 	assert_int_equal(ary_clients_bytes(), ary_clients_queued_bytes());
-	assert_int_equal(ary_memory_cap(ARY_MEMORY_CLIENTS) / MIB, 379);
+	assert_int_equal(ary_memory_cap(ARY_MEMORY_CLIENTS) / MIB, 397);
 }

@@ -27,16 +27,16 @@ TEST(budgets_match_the_expected_values_for_each_memory_limit)
 		{0,     9999,  2,  ANY,   ANY, ANY, 1, 4},
 		{0,     0,     64, ANY,   ANY, ANY, 8, 11},
 		{16,    0,     8,  8,     13,  11,  1, 1},
-		{64,    0,     64, 32,    29,  27,  1, 1},
+		{64,    0,     64, 32,    30,  28,  1, 1},
 		{64,    32,    1,  32,    8,   6,   1, 1},
 		{64,    60,    1,  32,    8,   6,   1, 1},
-		{256,   0,     64, 215,   154, 152, 4, 4},
+		{256,   0,     64, 215,   161, 159, 4, 4},
 		{256,   215,   1,  215,   8,   6,   1, 3},
-		{1024,  0,     64, 944,   ANY, 650, 8, 11},
-		{1024,  184,   4,  944,   ANY, 526, 3, 6},
-		{1024,  185,   4,  944,   527, 525, 3, 6},
+		{1024,  0,     64, 944,   ANY, 680, 8, 11},
+		{1024,  184,   4,  944,   ANY, 550, 3, 6},
+		{1024,  185,   4,  944,   551, 549, 3, 6},
 		{1024,  944,   4,  944,   13,  11,  3, 6},
-		{32768, 31101, 16, 31101, 181, 179, 8, 11},
+		{32768, 31101, 16, 31101, 189, 187, 8, 11},
 		/* clang-format on */
 	};
 
@@ -99,12 +99,20 @@ TEST(index_and_all_buffers_together_stay_6_mib_below_the_memory_limit)
 	}
 }
 
-TEST(empty_server_gives_nearly_half_of_any_limit_to_clients_or_to_bodies)
+TEST(empty_server_without_peers_gives_half_of_any_limit_to_clients_and_nearly_half_to_bodies)
 {
 	for (uint64_t limit = 64 * MIB; limit < 65536 * MIB; limit += limit / 7) {
-		assert_true(cap_of(ARY_MEMORY_CLIENTS, limit, 0) >= limit / 2 - 5 * MIB);
-		assert_true(cap_of(ARY_MEMORY_BODIES, limit, 0) >= limit / 2 - 3 * MIB);
+		uint64_t spare = ary_budgets_spare_bytes(limit, 0);
+
+		ary_memory_set_limit(limit, ARY_MEMORY_OPTION_NO_PEERS);
+		assert_true(ary_memory_cap(ARY_MEMORY_CLIENTS) >=
+			    limit / 2 + ARY_BUDGETS_RESERVE_BYTES - 1);
+		assert_in_range(ary_memory_cap(ARY_MEMORY_CLIENTS) -
+					cap_of(ARY_MEMORY_CLIENTS, limit, 0),
+				1, ary_budgets_cap(ARY_MEMORY_PEERS, spare, 0));
+		assert_true(cap_of(ARY_MEMORY_BODIES, limit, 0) >= limit / 2 - 2 * MIB);
 	}
+	ary_memory_set_limit(0, 0);
 }
 
 TEST(bodies_get_a_cap_in_ample_memory_once_clients_use_much_of_it)
@@ -112,7 +120,7 @@ TEST(bodies_get_a_cap_in_ample_memory_once_clients_use_much_of_it)
 	uint64_t spare = ary_budgets_spare_bytes(1024 * MIB, 0);
 
 	assert_int_equal(ary_budgets_cap(ARY_MEMORY_BODIES, spare, 100 * MIB), UINT64_MAX);
-	assert_int_equal(ary_budgets_cap(ARY_MEMORY_BODIES, spare, 600 * MIB) / MIB, 56);
+	assert_int_equal(ary_budgets_cap(ARY_MEMORY_BODIES, spare, 600 * MIB) / MIB, 86);
 	assert_int_equal(ary_budgets_cap(ARY_MEMORY_BODIES, spare, 900 * MIB), 8 * MIB);
 }
 

@@ -18,12 +18,12 @@
 
 #include "api/proxy/identity.h"
 #include "base/alloc.h"
+#include "base/memory/clients.h"
 #include "base/memory/memory.h"
 #include "env/env.h"
 #include "env/thread.h"
 #include "lib/http/stub.h"
 #include "lib/test.h"
-#include "base/memory/clients.h"
 
 enum { TIMEOUT_MS = 20000, LONG_BYTES = 3000000 };
 
