@@ -35,6 +35,19 @@ test_in() {
 			TESTS_ENVIRONMENT='EXCHANGES=; export EXCHANGES;' "${@:3}"
 }
 
+# build_release COMMIT: builds build/release-COMMIT/aryavarth, which several steps need.
+build_release() {
+	local dir=$root/build/release-$1
+	mkdir -p "$dir" && in_turn "$dir" build_commit "$1" "$dir" -O0
+}
+
+# compare_in_boxes CASES: runs the test `same-box` against 0.4.0 and 0.5.0.
+compare_in_boxes() {
+	build_program && build_release a52d0da0 && build_release 35a7331b &&
+		ARYAVARTH=$root/build/test/aryavarth "$root/tests/jobs/same-box" "$1" \
+			"$root"/build/release-{a52d0da0,35a7331b}/aryavarth
+}
+
 # Upgrades clusters of each commit in ARYAVARTH_RELEASE while clients write. The shards of 3133ebc
 # lack shard IDs and the entry Jump, and have tests of their own. Every later release has backup
 # folders, which both versions must read and continue.
@@ -43,7 +56,7 @@ upgrade_from_releases() (
 	need_packages iproute2 nftables python3 && build_program || exit
 	for commit in $ARYAVARTH_RELEASE; do
 		old=$root/build/release-$commit/aryavarth
-		build_commit "$commit" "${old%/*}" -O0 || exit
+		build_release "$commit" || exit
 		check "a cluster of $commit is upgraded" \
 			in_memory "$root/tests/cluster/upgrade" "$old" "$new"
 		case $commit in

@@ -6,7 +6,7 @@ import pathlib
 import subprocess
 import sys
 
-from cgroups import Container
+from cgroups import Container, prepare_host
 from crowd import metric, send_head, status_of
 from failures import expect_equal, wait_for
 from nodes import Node, Site, json_lines
@@ -40,10 +40,6 @@ class Boxed(Node):
         while self.add_keys():
             pass
         return metric(self, "memory_keys_bytes") // MIB
-
-
-def trial(site, cleanup):
-    subprocess.run(Boxed(site, cleanup, "trial", 64).container.wrap("true"), check=True)
 
 
 def changed_limit(site, cleanup):
@@ -118,7 +114,7 @@ def hidden_meminfo(site, _):
                  os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE"))
 
 
-# Files in a tmpfs would count against the limit.
-os.environ["TMPDIR"] = "/var/tmp"
+if not prepare_host():
+    sys.exit(77)
 with contextlib.ExitStack() as stack, Site(sys.argv[1], has_tokens=False) as own:
     globals()[sys.argv[2]](own, stack)

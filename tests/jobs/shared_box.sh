@@ -11,10 +11,7 @@ need_python yaml jsonschema
 . "$(dirname "$0")/../lib/job.sh"
 
 PYTHONPATH+=:$top/tests/small
-"$python" "$top/tests/jobs/shared_box.py" "$aryavarth" trial || {
-	echo "skipped: cannot make a container"
-	exit 77
-}
+"$python" -c 'import cgroups; exit(not cgroups.prepare_host())' || exit 77
 for name in changed_limit neighbor export downloads hidden_meminfo; do
 	check "the case $name passes" "$python" "$top/tests/jobs/shared_box.py" "$aryavarth" "$name"
 done

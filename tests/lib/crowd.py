@@ -16,8 +16,11 @@ def send_head(node, request, headers=None, token=ADMIN, is_narrow=False):
     client = socket.socket()
     if is_narrow:
         client.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
+    client.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
     client.settimeout(PATIENCE_SECONDS)
     client.connect((HOST, node.port))
+    if node.client.tls:
+        client = node.client.tls.wrap_socket(client)
     fields = "".join(f"{name}: {value}\r\n" for name, value in node.fields(headers, token).items())
     client.sendall(f"{request} HTTP/1.1\r\n{fields}\r\n".encode())
     return client

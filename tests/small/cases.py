@@ -6,17 +6,15 @@ import collections
 import concurrent.futures
 import contextlib
 import functools
-import os
 import pathlib
 import random
 import shutil
 import subprocess
 import sys
-import tempfile
 import time
 import traceback
 
-from cgroups import Container
+from cgroups import Container, prepare_host
 from contained import FULL, MIB, Caller, Contained, Refused, retry
 from crowds import Crowds
 from failures import expect_equal, wait_for
@@ -262,21 +260,8 @@ def passes(program, seed, rounds, name):
     return True
 
 
-def find_disk():
-    """Returns a folder for the stores. Files in memory would count against the limit."""
-    for folder in tempfile.gettempdir(), "/var/tmp":
-        if subprocess.check_output(["stat", "-fc%T", folder]).strip() not in (b"tmpfs", b"ramfs"):
-            return folder
-    raise OSError("neither TMPDIR nor /var/tmp is on a disk")
-
-
 def main(program, seed, rounds, *names):
-    try:
-        os.environ["TMPDIR"] = find_disk()
-        with contextlib.ExitStack() as cleanup:
-            subprocess.run(Container(cleanup, "trial", 64 * MIB).wrap("true"), check=True)
-    except (OSError, subprocess.CalledProcessError) as error:
-        print(f"skipped: cannot make a container: {error}")
+    if not prepare_host():
         return 0
     # Two cases at once, as each mostly waits for its CPU quota.
     with concurrent.futures.ProcessPoolExecutor(2, max_tasks_per_child=1) as pool:

@@ -3,6 +3,8 @@
 import contextlib
 import os
 import pathlib
+import subprocess
+import tempfile
 
 PERIOD_US = 100000
 
@@ -93,3 +95,24 @@ class Container:
             stat = self.table("stat")
             return stat["slab"] + stat["kernel_stack"] + stat["pagetables"]
         return int((self.memory / "memory.kmem.usage_in_bytes").read_text())
+
+
+def find_disk():
+    """Returns a folder for the stores. Files in memory would count against the limit."""
+    for folder in tempfile.gettempdir(), "/var/tmp":
+        if subprocess.check_output(["stat", "-fc%T", folder]).strip() not in (b"tmpfs", b"ramfs"):
+            return folder
+    raise OSError("neither TMPDIR nor /var/tmp is on a disk")
+
+
+def prepare_host():
+    """Puts new temporary files on a disk. If the host allows no container, says so and returns
+    False."""
+    try:
+        os.environ["TMPDIR"] = tempfile.tempdir = find_disk()
+        with contextlib.ExitStack() as cleanup:
+            subprocess.run(Container(cleanup, "trial", 64 << 20).wrap("true"), check=True)
+    except (OSError, subprocess.CalledProcessError) as error:
+        print(f"skipped: cannot make a container: {error}")
+        return False
+    return True
