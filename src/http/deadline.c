@@ -10,6 +10,9 @@
  * and one check per second costs next to nothing. */
 enum { CHECK_MS = 1000 };
 
+/* An upload of lines may mirror a change feed, which is silent for up to 15 seconds. */
+enum { STREAM_STALLED_MS = 20 * 1000 };
+
 /* The kinds of deadline during which a connection waits for bytes from the client. */
 static const enum ary_deadline_kind waiting_kinds[] = {ARY_DEADLINE_HEADER, ARY_DEADLINE_BODY,
 						       ARY_DEADLINE_IDLE};
@@ -103,20 +106,23 @@ bool ary_deadlines_abort_bodies(struct ary_deadlines *deadlines)
 	return is_any;
 }
 
+static void expire(struct ary_deadlines *deadlines, struct ary_deadline *deadline)
+{
+	ary_deadline_clear(deadlines, deadline);
+	if (deadline->keeps_output)
+		ary_net_shutdown_read(deadline->fd);
+	else
+		ary_net_shutdown(deadline->fd);
+}
+
 void ary_deadlines_expire(struct ary_deadlines *deadlines, uint64_t now_ms)
 {
 	for (int kind = 0; kind < ARY_DEADLINE_KINDS; kind++) {
 		struct ary_deadline_queue *queue = &deadlines->queues[kind];
 		struct ary_deadline *deadline;
 
-		while ((deadline = TAILQ_FIRST(&queue->list)) != NULL &&
-		       deadline->at_ms <= now_ms) {
-			ary_deadline_clear(deadlines, deadline);
-			if (deadline->keeps_output)
-				ary_net_shutdown_read(deadline->fd);
-			else
-				ary_net_shutdown(deadline->fd);
-		}
+		while ((deadline = TAILQ_FIRST(&queue->list)) != NULL && deadline->at_ms <= now_ms)
+			expire(deadlines, deadline);
 	}
 }
 
@@ -131,12 +137,13 @@ uint64_t ary_deadlines_hasten(struct ary_deadlines *deadlines, struct ary_deadli
 	       next->at_ms - queue->length_ms + ary_max_u64(choice.age_ms, choice.stalled_ms) <=
 		       now_ms) {
 		struct ary_deadline *deadline = next;
+		uint64_t stalled_ms = ary_max_u64(choice.stalled_ms,
+						  deadline->keeps_output ? STREAM_STALLED_MS : 0);
 
 		next = TAILQ_NEXT(deadline, link);
-		if (deadline->keeps_output || deadline->progress_ms + choice.stalled_ms > now_ms)
+		if (deadline->progress_ms + stalled_ms > now_ms)
 			continue;
-		ary_deadline_clear(deadlines, deadline);
-		ary_net_shutdown(deadline->fd);
+		expire(deadlines, deadline);
 		count++;
 	}
 	return count;

@@ -75,7 +75,7 @@ struct ary_deadline_choice {
 };
 
 /* To free memory, lets the oldest deadlines of CHOICE expire at NOW_MS. Returns their number.
- * Streams of lines are spared, because they may be silent between two lines. */
+ * A stream of lines is spared until it has been silent for 20 seconds. */
 uint64_t ary_deadlines_hasten(struct ary_deadlines *deadlines, struct ary_deadline_choice choice,
 			      uint64_t now_ms);
 

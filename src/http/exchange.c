@@ -131,6 +131,8 @@ static enum MHD_Result park(struct exchange *exchange, enum state state)
 		exchange->waiter.kind = ARY_WAIT_BRIEF;
 	else if (state != STATE_ADMIT && ary_api_may_abort(call))
 		exchange->waiter.kind = state == STATE_PARKED ? ARY_WAIT_STEP : ARY_WAIT_CHUNK;
+	if (exchange->slot.is_waiter)
+		exchange->waiter.is_paced = ary_slots_follow_memory(exchange->shared->slots.all);
 	exchange->state = state;
 	ary_deadline_clear(&exchange->shared->deadlines, &exchange->deadline);
 	call->wake = wake;

@@ -3,6 +3,7 @@
 
 #include "base/memory/clients.h"
 #include "base/memory/memory.h"
+#include "base/memory/pressure.h"
 #include "base/memory/shortage.h"
 #include "base/number.h"
 #include "net/meter.h"
@@ -51,6 +52,7 @@ void ary_reclaim_run(struct ary_reclaim *reclaim, struct ary_exchanges *exchange
 	struct ary_slots *slots = exchanges->slots.all;
 	uint64_t refused = ary_shortage_refused_clients();
 
+	ary_pressure_limit_clients(exchanges->now_ms);
 	ary_meter_check();
 	if (!ary_slots_follow_memory(slots))
 		return;

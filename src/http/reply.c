@@ -11,8 +11,10 @@
 #include "base/check.h"
 #include "base/diag.h"
 #include "base/memory/charge.h"
+#include "base/memory/memory.h"
 #include "base/number.h"
 #include "env/env.h"
+#include "net/buffers.h"
 #include "net/socket.h"
 #include "store/core/read_pool.h"
 #include "store/core/upload.h"
@@ -251,6 +253,15 @@ static ssize_t read_large(void *context, uint64_t position, char *data, size_t s
 	return (ssize_t)size;
 }
 
+/* Charges the buffer that the source of HELD has just filled, which may be larger than its first.
+ * The response has begun, so it cannot be refused. */
+static void recharge(struct held *held)
+{
+	ary_budget_charge(held->flight_bytes, held->owned.capacity);
+	ary_budget_give(held->flight_bytes, held->charged_bytes);
+	held->charged_bytes = held->owned.capacity;
+}
+
 /* Whether another thread must first prepare the next part of the response body in HELD. If so,
  * starts that work, and suspends the connection until the part is ready. */
 static bool must_prepare(struct held *held)
@@ -260,20 +271,16 @@ static bool must_prepare(struct held *held)
 	if (held->source.prepare == NULL)
 		return false;
 	held->is_preparing = !held->is_preparing;
+	/* A proxied watch may wait for hours. */
+	if (held->is_preparing && ary_memory_is_short()) {
+		ary_buf_release(&held->owned);
+		recharge(held);
+	}
 	if (held->is_preparing) {
 		progress->wait(progress->context);
 		held->source.prepare(held->source.context, progress->wake, progress->context);
 	}
 	return held->is_preparing;
-}
-
-/* Charges the buffer that the source of HELD has just filled, which may be larger than its first.
- * The response has begun, so it cannot be refused. */
-static void recharge(struct held *held)
-{
-	ary_budget_charge(held->flight_bytes, held->owned.capacity);
-	ary_budget_give(held->flight_bytes, held->charged_bytes);
-	held->charged_bytes = held->owned.capacity;
 }
 
 /* Gives libmicrohttpd the next bytes of a body that is made while it is sent. */
@@ -338,8 +345,13 @@ static struct MHD_Response *make_streamed_body(struct ary_response *response,
 	*held = (struct held){.flight_bytes = flight_bytes, .progress = *progress};
 	hold(response, held);
 	if (held->source.next != NULL) {
+		/* A chunked body does not use the block. */
+		size_t block_bytes = body.size == ARY_BODY_SIZE_UNKNOWN
+					     ? ary_buffers_fit(BLOCK_BYTES)
+					     : BLOCK_BYTES;
+
 		held->part = ary_buf_view(&held->owned);
-		made = MHD_create_response_from_callback(library_size(body.size), BLOCK_BYTES,
+		made = MHD_create_response_from_callback(library_size(body.size), block_bytes,
 							 read_source, held, release_held);
 	} else {
 		made = MHD_create_response_from_callback(body.size,

@@ -16,6 +16,9 @@ enum { TURNS_MAX = 64 };
  * ready. */
 enum { HELD_POLL_MS = 1 };
 
+/* A response touches all memory of its connection, which is freed only some turns later. */
+enum { PACED_PER_TURN = 16 };
+
 /* The time between two checks for clients that have left. */
 enum { CHECK_MS = 250 };
 
@@ -27,6 +30,7 @@ void ary_waiters_init(struct ary_waiters *waiters, struct ary_wake *wake,
 {
 	*waiters = (struct ary_waiters){.wake = wake, .on_orphan = on_orphan};
 	STAILQ_INIT(&waiters->ready);
+	STAILQ_INIT(&waiters->paced);
 	ary_mutex_init(&waiters->lock);
 	ary_mutex_init(&waiters->wake_lock);
 }
@@ -83,6 +87,7 @@ static void set_free(struct ary_waiters *waiters, struct ary_waiter *waiter)
 	waiter->has_timeout = false;
 	waiter->kind = ARY_WAIT_PINNED;
 	waiter->is_dropped = false;
+	waiter->is_paced = false;
 	waiters->count--;
 }
 
@@ -179,8 +184,16 @@ void ary_waiters_resume(struct ary_waiters *waiters)
 	while (waiter != NULL) {
 		struct ary_waiter *next = STAILQ_NEXT(waiter, link);
 
-		resume(waiters, waiter);
+		if (waiter->is_paced)
+			STAILQ_INSERT_TAIL(&waiters->paced, waiter, link);
+		else
+			resume(waiters, waiter);
 		waiter = next;
+	}
+	for (int i = 0; i < PACED_PER_TURN && !STAILQ_EMPTY(&waiters->paced); i++) {
+		waiter = STAILQ_FIRST(&waiters->paced);
+		STAILQ_REMOVE_HEAD(&waiters->paced, link);
+		resume(waiters, waiter);
 	}
 }
 
@@ -268,7 +281,8 @@ bool ary_waiters_may_wait(struct ary_waiters *waiters)
 	bool may_wait;
 
 	ary_mutex_lock(&waiters->lock);
-	may_wait = STAILQ_EMPTY(&waiters->ready) && !waiters->must_reap;
+	may_wait = STAILQ_EMPTY(&waiters->ready) && STAILQ_EMPTY(&waiters->paced) &&
+		   !waiters->must_reap;
 	waiters->is_waiting = may_wait;
 	ary_mutex_unlock(&waiters->lock);
 	return may_wait;

@@ -51,7 +51,7 @@ enum ary_wait_kind {
 /* The state of one parked request, embedded in its owner. All zero: free. */
 struct ary_waiter {
 	struct MHD_Connection *connection;
-	STAILQ_ENTRY(ary_waiter) link; /* in `ready` of ary_waiters, under its lock */
+	STAILQ_ENTRY(ary_waiter) link; /* in `ready` (under its lock) or `paced` of ary_waiters */
 	uint64_t turn; /* the event loop iteration in which the waiter entered the state HELD */
 	enum ary_waiter_state state;
 	bool has_timeout; /* a libmicrohttpd timeout was set when the connection was suspended */
@@ -59,6 +59,9 @@ struct ary_waiter {
 	LIST_ENTRY(ary_waiter) overdue_link; /* while SUSPENDED, unless PINNED */
 	uint64_t checks; /* how many checks have found the waiter in `overdue` */
 	bool is_dropped; /* the owner must close the connection instead of waiting on */
+	/* Set by the owner before a wait that may end with many others. Only a few such requests
+	 * are resumed in one turn. */
+	bool is_paced;
 };
 
 struct ary_waiters {
@@ -73,9 +76,10 @@ struct ary_waiters {
 	LIST_HEAD(ary_overdue_list, ary_waiter) overdue;
 	uint64_t check_due_ms; /* when `overdue` is next checked for clients that have left */
 	bool was_hung;	       /* the disk hung at the last check */
-	struct ary_mutex lock; /* guards `ready` and `is_waiting` */
+	STAILQ_HEAD(ary_waiter_list, ary_waiter) paced; /* ready, and not yet resumed */
+	struct ary_mutex lock;				/* guards `ready` and `is_waiting` */
 	/* FIFO of waiters whose replies are ready */
-	STAILQ_HEAD(ary_waiter_list, ary_waiter) ready;
+	struct ary_waiter_list ready;
 	bool is_waiting; /* the loop sleeps, and no thread has woken it yet */
 	/* Keeps the event loop from being destroyed while another thread wakes it. That thread
 	 * takes `wake_lock` before it unlocks `lock`, and holds it during the wake-up. It cannot

@@ -7,7 +7,7 @@ import subprocess
 import sys
 
 from cgroups import Container, prepare_host
-from crowd import metric, send_head, status_of
+from crowd import metric, read_until, send_head, status_of
 from failures import expect_equal, wait_for
 from nodes import Node, Site, json_lines
 
@@ -99,6 +99,21 @@ def downloads(site, cleanup):
             client.close()
         wait_for("the server serves", lambda: status_of(send_head(node, "GET /keys/photo")) == 200)
         expect_equal(node.container.oom_kills(), 0)
+
+
+def proxied_watchers(site, cleanup):
+    """Each has buffers of its own for a change."""
+    node, owner = Boxed(site, cleanup, "proxy", 64).serve(), site.node("owner").serve()
+    node.move("far/", owner)
+    clients = []
+    for _ in range(600):
+        client = send_head(node, "GET /changes?prefix=far/&follow&after=now")
+        if status_of(client) == 200:
+            clients.append(client)
+    assert 200 < len(clients) < 600, len(clients)
+    owner.ask("PUT", "/keys/far/news", "v" * 50000 + "end").expect(201)
+    assert all(b"vend" in read_until(client, b"vend") for client in clients)
+    expect_equal(node.container.oom_kills(), 0)
 
 
 def hidden_meminfo(site, _):

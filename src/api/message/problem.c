@@ -178,6 +178,8 @@ enum ary_step ary_problem_respond_deleted(struct ary_call *call, enum ary_status
 	const struct ary_problem *problem = ary_problem(ary_problem_of(status));
 	json_t *root = make(call, problem, err != NULL ? err->text : "");
 
+	if (status == ARY_BUSY)
+		ary_shortage_note(ARY_SHORTAGE_REQUEST);
 	ary_json_number(&root, "deleted", deleted);
 	respond(call, problem, root);
 	return ARY_STEP_RESPOND;

@@ -12,7 +12,8 @@ static _Atomic uint64_t limit;
 static _Atomic uint64_t index_bytes;
 static _Atomic uint64_t client_bytes;
 static _Atomic unsigned set_options;
-static _Atomic uint64_t changes; /* of the four above */
+static _Atomic uint64_t inverted_clients_ceiling;
+static _Atomic uint64_t changes; /* of the five above */
 /* Inverted, so that the initial 0 means no cap. */
 static _Atomic uint64_t inverted_caps[ARY_MEMORY_USES];
 static _Atomic uint64_t inverted_keys_ceiling;
@@ -20,6 +21,14 @@ static _Atomic uint64_t inverted_keys_ceiling;
 static uint64_t spare_bytes(void)
 {
 	return ary_budgets_spare_bytes(limit, index_bytes);
+}
+
+static uint64_t adjust_for_clients(uint64_t cap, uint64_t spare)
+{
+	if (ary_memory_has_option(ARY_MEMORY_OPTION_NO_PEERS))
+		cap += ary_budgets_loan_bytes(limit, spare);
+	return ary_min_u64(cap, ary_max_u64(~inverted_clients_ceiling,
+					    ary_budgets_floor(ARY_MEMORY_CLIENTS)));
 }
 
 /* Threads may overwrite each other's caps. But each repeats its work after another change, so the
@@ -36,9 +45,8 @@ static void set_caps(void)
 					       ? UINT64_MAX
 					       : ary_budgets_cap(use, spare, clients);
 
-			if (use == ARY_MEMORY_CLIENTS &&
-			    ary_memory_has_option(ARY_MEMORY_OPTION_NO_PEERS))
-				cap += ary_budgets_loan_bytes(limit, spare);
+			if (use == ARY_MEMORY_CLIENTS)
+				cap = adjust_for_clients(cap, spare);
 			if (cap != ary_memory_cap(use))
 				inverted_caps[use] = ~cap;
 		}
@@ -91,6 +99,12 @@ void ary_memory_set_keys_ceiling(uint64_t bytes)
 uint64_t ary_memory_keys_ceiling(void)
 {
 	return ~inverted_keys_ceiling;
+}
+
+void ary_memory_set_clients_ceiling(uint64_t bytes)
+{
+	if (atomic_exchange(&inverted_clients_ceiling, ~bytes) != ~bytes)
+		set_caps();
 }
 
 void ary_memory_note_client_bytes(uint64_t bytes)

@@ -34,6 +34,10 @@ uint64_t ary_memory_index_bytes(void);
 void ary_memory_set_keys_ceiling(uint64_t bytes);
 uint64_t ary_memory_keys_ceiling(void);
 
+/* For pressure.c: lowers the cap of the clients to BYTES, but not below its floor. UINT64_MAX, the
+ * default, lowers nothing. */
+void ary_memory_set_clients_ceiling(uint64_t bytes);
+
 /* For clients.c: sets the caps for clients that hold BYTES, if that is a step from the last call
  * that did so. */
 void ary_memory_note_client_bytes(uint64_t bytes);

@@ -7,10 +7,15 @@
 
 #include "base/memory/clients.h"
 #include "base/memory/memory.h"
+#include "base/number.h"
 
 enum { POLL_MS = 5, UNMEASURED_BYTES_MAX = 128 * 1024, PAGE_BYTES_MIN = 4096 };
 
+/* Clients that were told to go have gone after so long. */
+enum { LIMIT_MS = 100 };
+
 static const struct ary_pressure_system *host;
+static _Atomic uint64_t limit_due_ms;
 static _Atomic uint64_t claimed_bytes;
 static _Atomic uint64_t awaited_bytes;
 
@@ -28,10 +33,29 @@ bool ary_pressure_applies(void)
 	return host != NULL && ary_memory_cap(ARY_MEMORY_BODIES) != UINT64_MAX;
 }
 
+static uint64_t used_bytes(void)
+{
+	return host->resident_bytes() + ary_clients_kernel_bytes();
+}
+
 static bool has_room(uint64_t bytes)
 {
-	return host->resident_bytes() + ary_clients_kernel_bytes() + bytes <=
-	       ary_memory_resident_max();
+	return used_bytes() + bytes <= ary_memory_resident_max();
+}
+
+void ary_pressure_limit_clients(uint64_t now_ms)
+{
+	uint64_t overrun = 0;
+
+	if (now_ms < limit_due_ms)
+		return;
+	limit_due_ms = now_ms + LIMIT_MS;
+	if (ary_pressure_applies() && !has_room(0)) {
+		host->trim();
+		overrun = ary_less_u64(used_bytes(), ary_memory_resident_max());
+	}
+	ary_memory_set_clients_ceiling(overrun > 0 ? ary_less_u64(ary_clients_bytes(), overrun)
+						   : UINT64_MAX);
 }
 
 /* Claims BYTES, if SPARE_BYTES then still fit. The claims are read before the resident memory, so

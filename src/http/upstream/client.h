@@ -18,8 +18,9 @@
 
 #include "api/proxy/upstream.h"
 
-/* The memory of a transfer, with its handle and its socket. It counts as its client's. */
-enum { ARY_UPSTREAM_TRANSFER_BYTES = 64 * 1024 };
+/* The memory of a transfer, with its handle, its socket and full buffers: one change fills those of
+ * all proxied watches at once. It counts as its client's. */
+enum { ARY_UPSTREAM_TRANSFER_BYTES = 88 * 1024 };
 
 /* Creates the upstream client. It trusts the system's CAs. Returns owned. BUSY if out of
  * descriptors. */

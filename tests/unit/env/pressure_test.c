@@ -10,6 +10,7 @@
 
 #include "base/alloc.h"
 #include "base/memory/charge.h"
+#include "base/memory/clients.h"
 #include "base/memory/memory.h"
 #include "env/resident.h"
 #include "env/thread.h"
@@ -169,4 +170,31 @@ TEST(allocated_but_unwritten_block_counts_against_the_memory_limit)
 	/* Under valgrind, the resident memory includes its quarantine and its shadow memory. */
 	if (!SANITIZED)
 		assert_true(is_granted(160 * MIB, ARY_CLAIM_AT_ONCE));
+}
+
+TEST(clients_lose_as_much_of_their_cap_as_the_process_exceeds_its_ceiling)
+{
+	static const struct {
+		int64_t room, freed, cap;
+	} rows[] = {{-3, 1, 18}, {-30, 0, 6}, {-3, 3, 28}};
+	uint32_t charge = 0;
+
+	ary_clients_charge(&charge, 20 * MIB);
+	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+		room_bytes = (uint64_t)rows[i].room * MIB;
+		freed_bytes = (uint64_t)rows[i].freed * MIB;
+		ary_pressure_limit_clients(1000 * i);
+		assert_int_equal(ary_memory_cap(ARY_MEMORY_CLIENTS) / MIB, rows[i].cap);
+	}
+	ary_clients_charge(&charge, 0);
+}
+
+TEST(open_sockets_count_toward_the_ceiling)
+{
+	room_bytes = 5 * MIB;
+	ary_clients_set_socket_bytes(4096);
+	ary_clients_note_sockets(1024);
+	assert_true(is_granted(MIB, ARY_CLAIM_AT_ONCE));
+	assert_false(is_granted(MIB + 1, ARY_CLAIM_AT_ONCE));
+	ary_clients_note_sockets(0);
 }

@@ -235,7 +235,7 @@ TEST(half_closed_peer_is_kept_while_it_awaits_a_response)
 	drop(&model);
 }
 
-TEST(hastening_ends_the_oldest_stalled_bodies_and_spares_streams_and_progress)
+TEST(hastening_ends_the_oldest_stalled_bodies_and_spares_progress_and_briefly_silent_streams)
 {
 	struct ary_deadline_choice choice = {ARY_DEADLINE_BODY, 0, 1000, 1};
 	struct ary_deadlines deadlines;
@@ -257,6 +257,13 @@ TEST(hastening_ends_the_oldest_stalled_bodies_and_spares_streams_and_progress)
 
 		assert_int_equal(recv(models[i].far_end, &byte, 1, MSG_DONTWAIT) == 0,
 				 i == 1 || i == 2);
+	}
+	models[0].deadline.progress_ms = 100;
+	ary_deadline_clear(&deadlines, &models[3].deadline);
+	ary_deadline_clear(&deadlines, &models[4].deadline);
+	assert_int_equal(ary_deadlines_hasten(&deadlines, choice, 20099), 0);
+	assert_int_equal(ary_deadlines_hasten(&deadlines, choice, 20100), 1);
+	for (size_t i = 0; i < 5; i++) {
 		close(models[i].far_end);
 		close(models[i].deadline.fd);
 	}

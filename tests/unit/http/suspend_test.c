@@ -302,3 +302,28 @@ TEST(event_loop_sleeps_instead_of_spinning_while_all_requests_wait_for_other_thr
 	assert_false(ary_waiters_may_wait(&fixture->waiting));
 	answer_is_sent_without_a_wait(fixture);
 }
+
+TEST(paced_requests_are_resumed_16_in_a_turn_and_delay_no_others)
+{
+	struct ary_waiter all[41];
+	struct ary_waiters waiters;
+
+	ary_waiters_init(&waiters, NULL, on_orphan);
+	orphans = 0;
+	for (size_t i = 0; i < 41; i++) {
+		all[i] = (struct ary_waiter){.is_paced = i < 40};
+		ary_waiters_add(&waiters, &all[i], NULL, true);
+		assert_true(ary_waiters_abandon(&waiters, &all[i]));
+		ary_waiters_wake(&waiters, &all[i]);
+	}
+	for (unsigned expected = 17; expected < 41; expected += 16) {
+		ary_waiters_resume(&waiters);
+		assert_int_equal(orphans, expected);
+		assert_int_equal(all[40].state, ARY_WAITER_FREE);
+		assert_false(ary_waiters_may_wait(&waiters));
+	}
+	ary_waiters_resume(&waiters);
+	assert_int_equal(orphans, 41);
+	assert_true(ary_waiters_may_wait(&waiters));
+	ary_waiters_release(&waiters);
+}
