@@ -26,10 +26,10 @@
 
 enum {
 	/* How often a loop adapts to the memory caps: with a limit, without, and while the clients
-	 * exceed their cap. */
+	 * use much of a short memory, or exceed their cap. */
 	FIT_MS = 250,
 	FIT_UNLIMITED_MS = 5000,
-	FIT_EXCESS_MS = 20,
+	FIT_SOON_MS = 20,
 };
 
 struct ary_loop {
@@ -43,6 +43,7 @@ struct ary_loop {
 	uint64_t cache_bytes_max;
 	unsigned loops;	 /* how many share the cap of the reply caches */
 	uint64_t fit_ms; /* when to adapt to the memory caps next */
+	uint64_t fitted_ms;
 	uint64_t watched_ms;
 	struct ary_reclaim reclaim;
 
@@ -200,12 +201,23 @@ static void take_connections(struct ary_loop *loop)
 	}
 }
 
+static uint64_t fit_interval_ms(const struct ary_exchanges *exchanges)
+{
+	if (ary_memory_limit() == 0)
+		return FIT_UNLIMITED_MS;
+	return !exchanges->is_for_probes && ary_clients_level() != ARY_CLIENTS_ROOMY &&
+			       ary_pressure_applies()
+		       ? FIT_SOON_MS
+		       : FIT_MS;
+}
+
 /* Gives back what exceeds the memory caps, which shrink as the index grows. */
 static void fit_memory(struct ary_loop *loop)
 {
 	struct ary_exchanges *exchanges = &loop->exchanges;
 
-	loop->fit_ms = exchanges->now_ms + (ary_memory_limit() > 0 ? FIT_MS : FIT_UNLIMITED_MS);
+	loop->fitted_ms = exchanges->now_ms;
+	loop->fit_ms = exchanges->now_ms + fit_interval_ms(exchanges);
 	if (exchanges->is_for_probes)
 		return;
 	ary_reply_cache_resize(&loop->replies,
@@ -227,7 +239,7 @@ static void watch_memory(struct ary_loop *loop)
 	if (!exchanges->is_for_probes)
 		ary_clients_note_bodies(ary_budget_used(ary_api_flight_bytes(exchanges->api)));
 	if (now_ms >= loop->fit_ms ||
-	    (now_ms + FIT_MS >= loop->fit_ms + FIT_EXCESS_MS && ary_clients_excess() > 0))
+	    (now_ms >= loop->fitted_ms + FIT_SOON_MS && ary_clients_excess() > 0))
 		fit_memory(loop);
 }
 

@@ -12,7 +12,10 @@
 enum { POLL_MS = 5, UNMEASURED_BYTES_MAX = 128 * 1024, PAGE_BYTES_MIN = 4096 };
 
 /* Clients that were told to go have gone after so long. */
-enum { LIMIT_MS = 100 };
+enum { LIMIT_MS = 50 };
+
+/* Further from the ceiling, the real room is not worth a trim. */
+enum { NEAR_BYTES = 2 * ARY_BUDGETS_RESERVE_BYTES };
 
 static const struct ary_pressure_system *host;
 static _Atomic uint64_t limit_due_ms;
@@ -43,19 +46,32 @@ static bool has_room(uint64_t bytes)
 	return used_bytes() + bytes <= ary_memory_resident_max();
 }
 
+static bool are_clients_many(void)
+{
+	return ary_pressure_applies() &&
+	       ary_clients_bytes() > ary_budgets_floor(ARY_MEMORY_CLIENTS);
+}
+
 void ary_pressure_limit_clients(uint64_t now_ms)
 {
-	uint64_t overrun = 0;
+	uint64_t ceiling = UINT64_MAX;
 
 	if (now_ms < limit_due_ms)
 		return;
 	limit_due_ms = now_ms + LIMIT_MS;
-	if (ary_pressure_applies() && !has_room(0)) {
+	if (are_clients_many() && !has_room(NEAR_BYTES)) {
 		host->trim();
-		overrun = ary_less_u64(used_bytes(), ary_memory_resident_max());
+		ceiling =
+			ary_less_u64(ary_clients_bytes() + ary_memory_resident_max(), used_bytes());
 	}
-	ary_memory_set_clients_ceiling(overrun > 0 ? ary_less_u64(ary_clients_bytes(), overrun)
-						   : UINT64_MAX);
+	ary_memory_set_clients_ceiling(ceiling);
+}
+
+void ary_pressure_await_clients(void)
+{
+	for (unsigned ms = 0; ms < ARY_CLAIM_BRIEF_MS && are_clients_many() && !has_room(0);
+	     ms += POLL_MS)
+		host->sleep(POLL_MS);
 }
 
 /* Claims BYTES, if SPARE_BYTES then still fit. The claims are read before the resident memory, so

@@ -56,10 +56,14 @@ void ary_pressure_end_claim(uint64_t bytes);
 /* Whether a request may grow by BYTES, in blocks that need no claim. Measures only now and then. */
 bool ary_pressure_admits(uint64_t bytes);
 
-/* Lowers the cap of the clients by as much as the process exceeds its ceiling, until the next call.
- * They may take more than they are charged: a waiter's memory is resident as a whole if another
- * connection has used it before. Call it several times a second. */
+/* Near the ceiling, leaves the clients only the room that the process really has, until the next
+ * call. They may take more than they are charged: a waiter's memory is resident as a whole if
+ * another connection has used it before. Call it several times a second. */
 void ary_pressure_limit_clients(uint64_t now_ms);
+
+/* Backpressure for growing keys: waits briefly while the process exceeds its ceiling, and clients
+ * have memory to yield. */
+void ary_pressure_await_clients(void);
 
 /* From now on, the calling thread claims each larger block that it gets from base/alloc.h's
  * ary_try_ functions. They fail if the claim does. */

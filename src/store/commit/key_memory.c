@@ -5,6 +5,7 @@
 
 #include "base/diag.h"
 #include "base/memory/memory.h"
+#include "base/memory/pressure.h"
 #include "base/memory/shortage.h"
 #include "base/number.h"
 #include "change/restoring.h"
@@ -101,9 +102,13 @@ void ary_key_memory_update(struct ary_store *store)
 	if (held_bytes + STEP_BYTES > memory->capped_bytes &&
 	    held_bytes < memory->capped_bytes + STEP_BYTES)
 		return;
+	bool has_grown = held_bytes > memory->capped_bytes;
+
 	memory->capped_bytes = held_bytes;
 	if (ary_memory_set_index_bytes(held_bytes))
 		ary_pages_retain_freed(ary_memory_cap(ARY_MEMORY_FREED));
+	if (has_grown)
+		ary_pressure_await_clients();
 }
 
 /* ---- Refusing ---- */

@@ -172,11 +172,11 @@ TEST(allocated_but_unwritten_block_counts_against_the_memory_limit)
 		assert_true(is_granted(160 * MIB, ARY_CLAIM_AT_ONCE));
 }
 
-TEST(clients_lose_as_much_of_their_cap_as_the_process_exceeds_its_ceiling)
+TEST(clients_near_the_ceiling_get_only_the_room_that_the_process_has)
 {
 	static const struct {
 		int64_t room, freed, cap;
-	} rows[] = {{-3, 1, 18}, {-30, 0, 6}, {-3, 3, 28}};
+	} rows[] = {{-3, 1, 18}, {-30, 0, 6}, {-3, 6, 23}, {4, 0, 28}};
 	uint32_t charge = 0;
 
 	ary_clients_charge(&charge, 20 * MIB);
@@ -197,4 +197,20 @@ TEST(open_sockets_count_toward_the_ceiling)
 	assert_true(is_granted(MIB, ARY_CLAIM_AT_ONCE));
 	assert_false(is_granted(MIB + 1, ARY_CLAIM_AT_ONCE));
 	ary_clients_note_sockets(0);
+}
+
+TEST(keys_wait_briefly_above_the_ceiling_only_for_many_clients)
+{
+	uint32_t charge = 0;
+
+	room_bytes = -MIB;
+	ary_pressure_await_clients();
+	assert_int_equal(slept_ms, 0);
+	ary_clients_charge(&charge, 7 * MIB);
+	ary_pressure_await_clients();
+	assert_int_equal(slept_ms, ARY_CLAIM_BRIEF_MS);
+	room_bytes = 0;
+	ary_pressure_await_clients();
+	assert_int_equal(slept_ms, ARY_CLAIM_BRIEF_MS);
+	ary_clients_charge(&charge, 0);
 }
