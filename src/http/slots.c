@@ -173,7 +173,7 @@ void ary_slots_fit_memory(struct ary_slots *slots)
 {
 	if (ary_clients_level() < ARY_CLIENTS_SHORT || !ary_slots_follow_memory(slots))
 		return;
-	uint64_t lacking_bytes = ary_clients_excess() + 2 * ARY_BUDGETS_RESERVE_BYTES;
+	uint64_t lacking_bytes = ary_clients_excess() + UINT64_C(2) * ARY_BUDGETS_RESERVE_BYTES;
 
 	for (uint64_t count = lacking_bytes / bytes_of_each(slots); count > 0 && evict(slots);
 	     count--)
