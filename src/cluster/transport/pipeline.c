@@ -107,4 +107,8 @@ void ary_pipeline_note_result(struct ary_pipeline *pipeline, const struct ary_ra
 		pipeline->is_probing = false;
 		pipeline->is_rejected = false;
 	}
+	/* The follower has more than was sent, as after a copy of the store. The log may no longer
+	 * have the entries in between, so the next pipeline begins after them. */
+	if (result->rejected == 0 && result->seq > pipeline->last)
+		pipeline->connection = 0;
 }

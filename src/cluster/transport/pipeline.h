@@ -65,7 +65,8 @@ bool ary_pipeline_has_room(const struct ary_pipeline *pipeline, uint64_t memory_
 void ary_pipeline_add(struct ary_pipeline *pipeline, uint64_t last, uint64_t last_term,
 		      uint64_t memory_bytes, uint64_t log_bytes);
 
-/* Handles RESULT, an AppendEntries result of the pipeline's term. */
+/* Handles RESULT, an AppendEntries result of the pipeline's term. PIPELINE becomes idle if RESULT
+ * acknowledges entries that were not sent. */
 void ary_pipeline_note_result(struct ary_pipeline *pipeline, const struct ary_raft_message *result);
 
 /* Whether entries are in flight that the follower is expected to store. */

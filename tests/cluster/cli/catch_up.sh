@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: a node that was down needs no snapshot install, although its peers have compacted,
 # restarted and changed the leader. When it has caught up, all nodes compact without a further
-# write.
+# write. A node that has a copy of the store gets the entries after that copy.
 # Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
@@ -45,4 +45,20 @@ start_node 3 --compact-stale-bytes 8k
 check "node 3 catches up" wait_for has_value 3 document short
 grep -q too_far_behind log3 && fail "node 3 has needed a snapshot install"
 check "all nodes compact by themselves" wait_for is_dropped missed
+
+# The new leader never hears of node 3 before that has a copy, which is younger than the leader's
+# compaction.
+stop TERM 3
+transfer_leadership 1 "$url_2"
+overwrite copied
+check "node 2 has the value" wait_for has_value 2 document short
+expect 0 compact --full --server "$url_1"
+expect 0 compact --full --server "$url_2"
+stop TERM 2
+rm -rf store3/{logs,history,WATERMARK,SNAPSHOT}
+cp -a store2/logs store3/
+start_node 2
+check "a write follows the copy" ask_retrying 204 -X PUT -d later "$url_1/keys/document"
+start_node 3
+check "node 3 gets that write" wait_for has_value 3 document later
 finish

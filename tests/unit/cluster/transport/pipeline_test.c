@@ -64,6 +64,17 @@ TEST(replication_starts_only_after_the_follower_acknowledges_the_probe)
 	assert_true(ary_pipeline_is_sending(&pipeline));
 }
 
+TEST(entries_that_the_follower_got_by_a_copy_are_skipped)
+{
+	const struct ary_raft_message rest = {.term = TERM, .seq = LAST - 1, .count = 1};
+
+	acknowledge(rest.seq);
+	ary_pipeline_want(&pipeline, &rest, connection, now_ms, BACKOFF_MS);
+	acknowledge(rest.seq);
+	assert_true(has_room());
+	assert_int_equal(pipeline.last, rest.seq);
+}
+
 TEST(unacknowledged_entries_are_not_resent_on_a_slow_live_connection)
 {
 	probe_and_send();
