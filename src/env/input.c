@@ -11,6 +11,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/number.h"
 
 struct ary_input {
 	int fd;
@@ -173,10 +174,11 @@ static enum ary_status read_rest(struct ary_input *input, size_t bytes_max, stru
 		if (out->size > bytes_max)
 			return ary_fail(err, ARY_TOO_LARGE, "%s has more than %zu bytes",
 					input->path, bytes_max);
-		if (!ary_buf_reserve(out, BLOCK_BYTES))
+		if (out->size == out->capacity && !ary_buf_reserve(out, BLOCK_BYTES))
 			return ary_fail(err, ARY_NO_MEMORY, "no memory for %s", input->path);
+		size_t room = (size_t)ary_min_u64(out->capacity - out->size, BLOCK_BYTES);
 		enum ary_status status =
-			ary_input_read(input, out->data + out->size, BLOCK_BYTES, &got, err);
+			ary_input_read(input, out->data + out->size, room, &got, err);
 		if (status != ARY_OK)
 			return status;
 		out->size += got;

@@ -14,13 +14,14 @@ Cost = collections.namedtuple("Cost", "instructions opened_files seconds")
 
 # callgrind writes its counts, and begins at 0, when the server answers GET /livez.
 CUT = "ary_admin_livez"
-# Heartbeats are not counted, because the speed of the host decides in which job they come.
-HEARTBEAT = "ary_watcher_on_timer"
+# Heartbeats and samples of the host's memory are not counted, because the speed of the host decides
+# in which job they come.
+PERIODIC = ("ary_watcher_on_timer", "ary_cgroup_read_memory")
 # All files of stores and backups are opened by this function.
 OPEN = "ary_file_open"
 CALLGRIND = ("valgrind", "--quiet", "--tool=callgrind", "--vgdb=no", "--compress-strings=no",
-             "--separate-recs=1", "--dump-before=" + CUT, "--toggle-collect=" + HEARTBEAT,
-             "--collect-atstart=yes")
+             "--separate-recs=1", "--dump-before=" + CUT,
+             *("--toggle-collect=" + name for name in PERIODIC), "--collect-atstart=yes")
 # These count as one function, because the state of the heap decides which of them has the work.
 ALLOCATOR = re.compile(r"_int_|(sys)?malloc|calloc|realloc|free$|unlink_chunk|tcache")
 
@@ -50,7 +51,7 @@ class CountingSite(Site):
     def __init__(self, program):
         super().__init__(program)
         code = pathlib.Path(program).read_bytes()
-        for symbol in CUT, HEARTBEAT, OPEN:
+        for symbol in CUT, *PERIODIC, OPEN:
             assert symbol.encode() + b"\0" in code, f"the program has no symbol {symbol}"
         self.costs = {}  # by the name of the job
         self.counts = pathlib.Path(self.folder, "counts")
