@@ -2,6 +2,7 @@
 /* Promise: with little memory, the largest requests work one at a time. Beside others they get 503
  * for their working memory, and small requests go on. All memory comes back. */
 /* Tier: asan */
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -76,8 +77,9 @@ static long ask(struct rest *rest, const char *method, const char *target, struc
 	return status;
 }
 
-/* Beside these keys, the budget of requests is about 11 MiB. With two event loops, the one that
- * runs late would have the youngest connections, whenever they were opened. */
+/* Beside these keys, the budget of requests is just below 11 MiB. It follows the keys in whole MiB,
+ * so they are far from such a step. With two event loops, the one that runs late would have the
+ * youngest connections, whenever they were opened. */
 static int setup(void **state)
 {
 	static const char *const options[] = {"--memory-bytes=16M", "--durability=never",
@@ -85,7 +87,7 @@ static int setup(void **state)
 	struct ary_buf text = {0};
 
 	*state = rest_start(options);
-	for (int i = 0; i < 3100; i++)
+	for (int i = 0; i < 3600; i++)
 		assert_true(ary_buf_printf(
 			&text, "{\"cmd\":\"Set\",\"key\":\"%01000d\",\"value\":\"\"}\n", i));
 	assert_int_equal(ask(*state, "POST", "/changes", text), 200);
@@ -204,25 +206,26 @@ TEST(posted_change_line_of_4_mib_is_accepted_and_of_8_mib_gets_503)
 	rest_expect_flight(rest, 0);
 }
 
-/* The server reads nothing during a long poll, so the rest stays in its TCP buffers. */
-TEST(newest_connection_is_closed_when_many_clients_fill_their_tcp_buffers)
+/* The server reads nothing during a long poll, so the rest stays in its TCP buffers. The very last
+ * client may find the room that those before it have lost. */
+TEST(newer_connections_are_closed_when_many_clients_fill_their_tcp_buffers)
 {
 	enum { CLIENTS = 300 };
 	static const char request[128 * 1024] = "GET /keys/polled HTTP/1.1\r\nHost: 127.0.0.1\r\n"
 						"Prefer: wait=60\r\nIf-None-Match: *\r\n\r\n";
 	struct rest *rest = *state;
-	int fds[CLIENTS];
+	struct pollfd polls[CLIENTS];
 	size_t sent;
 
 	rest_expect_put(rest, "/keys/polled", "1", 1, 201);
 	for (int i = 0; i < CLIENTS; i++) {
-		fds[i] = wire_open(rest->server->port);
-		assert_true(ary_net_send_some(fds[i], request, sizeof(request), &sent));
+		polls[i] = (struct pollfd){wire_open(rest->server->port), POLLRDHUP, 0};
+		assert_true(ary_net_send_some(polls[i].fd, request, sizeof(request), &sent));
 	}
-	assert_true(wire_is_closed_within(fds[CLIENTS - 1], WIRE_TIMEOUT_MS));
-	assert_false(ary_net_is_readable(fds[0]));
+	assert_true(poll(polls + CLIENTS / 2, CLIENTS / 2, WIRE_TIMEOUT_MS) > 0);
+	assert_false(ary_net_is_readable(polls[0].fd));
 	for (int i = 0; i < CLIENTS; i++)
-		ary_net_reset(fds[i]);
+		ary_net_reset(polls[i].fd);
 }
 
 TEST(transaction_whose_log_records_exceed_the_memory_budget_gets_503)
