@@ -7,7 +7,9 @@
 
 packages_of[instructions]=valgrind
 counted_requests=200
-callgrind=(valgrind -q --tool=callgrind --compress-strings=no --compress-pos=no)
+# The samples of the host's memory are left out: they come by the clock, not with requests.
+callgrind=(valgrind -q --tool=callgrind --compress-strings=no --compress-pos=no
+	'--toggle-collect=ary_cgroup_read_*' --collect-atstart=yes)
 
 # The keys of the warm-up and of the counted requests, as globs of curl. What is behind # is not
 # sent, and makes curl repeat itself.
