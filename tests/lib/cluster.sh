@@ -77,6 +77,20 @@ start_steady() {
 	find_roles
 }
 
+# start_with_slow_follower ARGUMENT...: as start_steady, and prepares for hang_follower_syncs.
+start_with_slow_follower() {
+	[ -e "$work/slow_sync" ] || make_preload_wrapper slow_sync
+	start_steady "$@"
+	stop TERM "$follower"
+	SLOW_SYNC_FILE=$work/sync_ms start_through slow_sync "$follower" "$@"
+	await_health
+}
+
+# The follower's syncs hang until $work/sync_ms is removed.
+hang_follower_syncs() {
+	echo 600000 >"$work/sync_ms"
+}
+
 # are_ready N...: these nodes pass /readyz.
 are_ready() {
 	for ready_number; do

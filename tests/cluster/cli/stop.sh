@@ -54,28 +54,21 @@ for order in 'leader follower other' 'follower other leader' 'follower leader ot
 	done
 done
 
-# A follower is killed before it learns that the last write is committed. On a busy host the leader
-# may be faster, or the follower may not have recorded the previous commit yet. So this is retried.
-start_slowly
-leaves_out() {
-	put before
-	# A read makes the node ask what is committed.
-	check "the follower has the previous write" \
-		ask_retrying 200 "$(url_of "$follower")/keys/last"
-	put after
-	stop KILL "$follower"
-	run get last --dir "$work/store$follower"
-	has out before && grep -q 'the last writes in .* are left out (1)' "$work/err"
-}
-attempts=1
-until leaves_out || [ $attempts -eq 5 ]; do
-	attempts=$((attempts + 1))
-	start_node "$follower" --peer-election-ms 2000 --peer-heartbeat-ms 1000
-	check "the restarted follower is ready" wait_for are_ready "$follower"
-done
-assert_stderr 'the last writes in .* are left out'
-check "the command exits with 0, not $status" [ "$status" -eq 0 ]
+# A follower is killed while it syncs the last write, so it cannot record that write's commit.
+rm -r "$work"/store?
+start_with_slow_follower
+put before
+# A read makes the follower apply this write. The Mark before the next write records its commit.
+ask_retrying 200 "$follow_url/keys/last"
+is_body before
+hang_follower_syncs
+put after
+check "the follower appends the last write" \
+	wait_for grep -qr '"value":"after"' "$work/store$follower/logs"
+stop KILL "$follower"
+expect 0 get last --dir "$work/store$follower"
 assert_stdout before
+assert_stderr 'the last writes in .* are left out (1)'
 expect 0 export --dir "$work/store$follower"
 assert_stderr 'are left out'
 check "the directory has the previous value" has out '"key":"last".*"value":"before"'

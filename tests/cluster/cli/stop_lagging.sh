@@ -10,17 +10,11 @@
 . "$(dirname "$0")/../../lib/cluster.sh"
 # shellcheck disable=SC2154 # set by shell.sh and cluster.sh
 
-make_preload_wrapper slow_sync
-export SLOW_SYNC_FILE="$work/sync_ms"
-
-# Starts a cluster in which the follower's syncs hang until $work/sync_ms is removed. SIGSTOP would
-# not do: the leader drops the connection once the follower's socket has been full for 3 seconds.
+# SIGSTOP would not stall the follower for long enough: the leader drops the connection once the
+# follower's socket has been full for 3 seconds.
 start_stalled() {
-	start_steady
-	stop TERM "$follower"
-	start_through slow_sync "$follower"
-	await_health
-	echo 600000 >"$work/sync_ms"
+	start_with_slow_follower
+	hang_follower_syncs
 }
 
 # With these timeouts, the leader's wait for its followers outlasts the test.
