@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
-# Finds retired words in the names of shell functions and variables. The first file is LAYERS. Of
-# the others, only shell scripts are read.
+# Finds retired words in the names of shell functions and variables, and assertions that serve as
+# conditions. The first file is LAYERS. Of the others, only shell scripts are read.
 
 function check_name(name,   word) {
 	gsub(/[^A-Za-z0-9_]/, "", name)
@@ -10,6 +10,16 @@ function check_name(name,   word) {
 		if ("_" tolower(name) "_" ~ "_" word "(s|es)?_")
 			print FILENAME ":" FNR ": " name " has the retired word " word "; say " \
 			    successor[word]
+}
+
+# An assertion records its failure and exits with 0, so a branch or a retry on it is never taken.
+function branches_on_assertion(line,   assertion) {
+	assertion = "(check|equals|exits|expect|has|has_status|ask|ask_retrying|serves|" \
+	    "is_body|is_problem|assert_stdout|assert_stderr) "
+	gsub(/\\.|'[^']*'|"(\\.|[^"\\])*"/, "", line)
+	sub(/(^|[ \t])#.*/, "", line)
+	return line ~ "(^|[ \t])(if|elif|while|until|fails|!) " assertion ||
+	    line ~ "(^|[;&|{])[ \t]*" assertion "[^;(]*(&&|[|][|])"
 }
 
 NR == FNR {
@@ -32,4 +42,8 @@ is_shell && !/^[ \t]*#/ && tolower($0) ~ any_retired {
 		check_name(substr(rest, RSTART, RLENGTH))
 		rest = substr(rest, RSTART + RLENGTH)
 	}
+}
+
+is_shell && branches_on_assertion($0) {
+	print FILENAME ":" FNR ": an assertion is no condition; to retry it, use `wait_for`"
 }

@@ -170,6 +170,11 @@ write_script tests/cluster/words 'errand=1'
 wanted+=('tests/cli/words.sh '{count_machines,patience,old_place,PIECES}' has the retired word'
 	'tests/cluster/words errand has the retired word errand; say transfer')
 
+write_script tests/cli/and.sh 'f() { has out "a b" && grep -q c err; }'
+write_script tests/cli/or.sh 'ask 200 "$url" || retry'
+write_script tests/cli/until.sh 'until is_body 1; do :; done'
+wanted+=('tests/cli/'{and,or,until}'.sh an assertion is no condition')
+
 mkdir clients
 printf '%s\n' 'def long():' '    '{1..600} >clients/long.py
 wanted+=('clients/long.py function of more than 70' 'clients/long.py file of more than 600')
@@ -178,7 +183,8 @@ expect_findings
 
 plant_tree
 write_script tests/cli/listed.sh '# Tier: plain' 'python3 tests/cli/first_test.py' \
-	'! grep -q a file || fail' 'lacks() {' '	! grep -q a file' '}'
+	'! grep -q a file || fail' 'lacks() {' '	! grep -q a file' '}' \
+	'[ -e out ] || has err "a && b" # if has no out' 'until wait_for has out a; do :; done'
 write_script tests/cli/first_test.py 'import second_test'
 write_script tests/cli/second_test.py
 write_script tests/cluster/long 'replace=machine' 'aryavarth places' "# ${sigil}place"

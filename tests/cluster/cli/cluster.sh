@@ -17,7 +17,8 @@ start_steady --tokens "$work/tokens" --compact-stale-bytes 0
 # same_everywhere KEY FILE
 same_everywhere() {
 	for url in "$url_1" "$url_2" "$url_3"; do
-		ask_retrying 200 "$url/keys/$1" && cmp "$work/body" "$2" || return 1
+		ask_retrying 200 "$url/keys/$1"
+		cmp "$work/body" "$2" || return 1
 	done
 }
 
@@ -56,7 +57,8 @@ check "the count has all 60 keys" has body '{"count":60}'
 
 # An aborted upload leaves nothing behind.
 live_bytes() {
-	ask_retrying 200 "$lead_url/stats" && sed 's/.*"live_bytes":\([0-9]*\).*/\1/' "$work/body"
+	ask_retrying 200 "$lead_url/stats"
+	sed 's/.*"live_bytes":\([0-9]*\).*/\1/' "$work/body"
 }
 check "a small value is stored" ask_retrying 201 -X PUT -d 123456789 "$follow_url/keys/next"
 live=$(live_bytes)
@@ -66,8 +68,8 @@ has_grown() {
 # With the next write, all nodes hear that the client has gone. Its own line may be longer by
 # some digits.
 is_as_before() {
-	ask_retrying 204 -X PUT -d "$(date +%N)" "$follow_url/keys/next" &&
-		[ "$(live_bytes)" -le $((live + 100)) ]
+	ask_retrying 204 -X PUT -d "$(date +%N)" "$follow_url/keys/next"
+	[ "$(live_bytes)" -le $((live + 100)) ]
 }
 command curl -s --limit-rate 2M -T "$work/large" "$follow_url/keys/gone" >"$work/gone" &
 client=$!

@@ -12,9 +12,8 @@
 # lists_equal N...: these nodes have the keys and ETags of $work/list.
 lists_equal() {
 	for node in "$@"; do
-		ask_retrying 200 "$(url_of "$node")/keys?limit=1000" &&
-			cmp "$work/body" "$work/list" ||
-			return 1
+		ask_retrying 200 "$(url_of "$node")/keys?limit=1000"
+		cmp "$work/body" "$work/list" || return 1
 	done
 }
 

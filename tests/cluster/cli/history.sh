@@ -86,7 +86,8 @@ start_node 3 $options
 check "node 3 copies the store" wait_for grep -q event=store_copied "$work/log3"
 check "the install removes the old archive" [ -z "$(ls "$work/store3/history")" ]
 says_since() {
-	ask_retrying 200 "$url_3/stats" && grep -q '"history_since":"20' "$work/body"
+	ask_retrying 200 "$url_3/stats"
+	grep -q '"history_since":"20' "$work/body"
 }
 check "node 3 reports its history's horizon" wait_for says_since
 

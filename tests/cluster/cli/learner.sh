@@ -13,7 +13,8 @@ role_is() {
 	"$aryavarth" cluster --server "$3" 2>/dev/null | grep -q "^$host:707$1 *$2 "
 }
 tag_of() {
-	ask_retrying 200 "$1" && sed -n 's/^[Ee][Tt]ag: //p' "$work/head"
+	ask_retrying 200 "$1"
+	sed -n 's/^[Ee][Tt]ag: //p' "$work/head"
 }
 has_all() {
 	[ "$(curl -s "$1/keys/own?consistency=stale")" = 1 ]

@@ -16,7 +16,7 @@ cd "$work" || exit 1
 # put PREFIX COUNT
 put() {
 	for i in $(seq "$2"); do
-		ask_retrying 201 -X PUT -d x "$url_1/keys/$1$i" || fail "put $1$i"
+		ask_retrying 201 -X PUT -d x "$url_1/keys/$1$i"
 	done
 }
 
@@ -85,7 +85,7 @@ stop TERM 1
 cp -R store1 snapshot
 start_node 1
 put gone 1
-ask_retrying 200 "$url_2/keys/gone1" || fail "the replica lacks the write"
+check "the replica has the write" ask_retrying 200 "$url_2/keys/gone1"
 stop TERM 2
 mv store2 replica
 
@@ -125,7 +125,7 @@ replica_stops
 # The leader can offer only a copy of its store.
 diverge
 put other 5
-ask_retrying 204 -X DELETE "$url_1/keys/other1" || fail "the delete failed"
+ask_retrying 204 -X DELETE "$url_1/keys/other1"
 expect 0 compact --full --server "$url_1"
 replica_stops
 finish

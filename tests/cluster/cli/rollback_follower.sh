@@ -12,7 +12,7 @@ cd "$work" || exit 1
 
 # put KEY: node 3 is down, so the write needs the acknowledgement of node 2.
 put() {
-	ask_retrying 201 -X PUT -d x "$url_1/keys/$1" || fail "put $1"
+	ask_retrying 201 -X PUT -d x "$url_1/keys/$1"
 }
 
 # roll_back KEY: node 2, which is stopped, starts from the snapshot, and gets KEY.

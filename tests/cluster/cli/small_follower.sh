@@ -23,7 +23,8 @@ for n in {1..5}; do
 	check "large value $n is stored" ask_retrying 201 -T "$work/value" "$lead_url/keys/large/$n"
 done
 is_known_as_full() {
-	ask 200 "$lead_url/cluster" && grep -q '"disk_full":true' "$work/body"
+	ask 200 "$lead_url/cluster"
+	grep -q '"disk_full":true' "$work/body"
 }
 check "the leader learns of the full disk" wait_for is_known_as_full
 check "the large values are deleted" ask_retrying 200 -X DELETE "$lead_url/keys?prefix=large/"
