@@ -7,7 +7,8 @@ import {concat} from './values.js'
 /**
  * @typedef {object} Request
  * @property {string} path
- * @property {string} [method] undefined for a read
+ * @property {string} [method] undefined for GET
+ * @property {boolean} [isRead] it changes nothing, although it has a method
  * @property {Record<string, string>} [headers]
  * @property {string | Uint8Array} [body]
  * @property {import('./upload.js').Upload} [upload] a body that can be sent only once
@@ -24,6 +25,9 @@ import {concat} from './values.js'
 /** A node gets a ping after so many seconds of silence; later if the request may be idle. */
 export const SILENCE = 1
 const IDLE_SILENCE = 5
+
+/** @param {Request} request */
+export const isWrite = request => !!request.method && !request.isRead
 
 /**
  * Whether ERROR of fetch proves that no server has got the request.

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Client-side failover: chooses the node for a request, and decides whether to send it again.
-import {Attempt, SILENCE} from './attempt.js'
+import {Attempt, SILENCE, isWrite} from './attempt.js'
 import {backoff, now, sleep} from './clock.js'
 import {LockLost, Locked, OutcomeUnknown, Unavailable, errorOf, problemOf} from './errors.js'
 import {Slots} from './slots.js'
@@ -112,7 +112,7 @@ async function sendOnce(node, request, limits) {
  */
 async function tryNode(node, request, limits) {
   // A write to a node that is frozen already would have an unknown outcome.
-  const isSilent = request.method && now() - node.heardAt >= SILENCE
+  const isSilent = isWrite(request) && now() - node.heardAt >= SILENCE
   if (node.others.length > 0 && (isSilent || request.upload)) {
     const ping = await sendOnce(node, {path: '/livez'}, limits)
     if ('error' in ping) return {...ping, mayHaveActed: false}
@@ -154,7 +154,8 @@ class Retries {
 
   /** @param {Node[]} nodes Tries each once. Returns undefined if another round may follow. */
   async tryEach(nodes) {
-    const {method, upload} = this.#request
+    const {upload} = this.#request
+    const writes = isWrite(this.#request)
     const {deadline, signal, idempotent} = this.#limits
     this.#failures = []
     for (const node of nodes) {
@@ -167,11 +168,11 @@ class Retries {
       if (!('error' in result)) return result
       const {error} = result
       this.#failures.push(result)
-      if (method && result.mayHaveActed)
+      if (writes && result.mayHaveActed)
         this.#unknown = new OutcomeUnknown(`the write may have been done: ${error.message}`, error)
       if ((this.#unknown && !idempotent) || upload?.wasRead) throw this.error()
       // If the deadline cut off the next refusal, the outcome would be unknown.
-      if (method && !idempotent && error.status)
+      if (writes && !idempotent && error.status)
         this.#end = Math.min(this.#end, deadline - 1.25 * (now() - start))
       if (error.status === 429 || now() >= this.#end) break
     }

@@ -19,6 +19,7 @@ IDLE_SILENCE_SECONDS = 5.0  # the same for a watch or a long poll
 PING_SECONDS = 2.0
 OTHER_PING_SECONDS = 1.0
 POLL_SECONDS = 0.05
+RESTART_SECONDS = 3.0  # calls wait for so long after the start of an outage
 PAUSE_SECONDS_MIN, PAUSE_SECONDS_MAX = 0.05, 1.0
 IDLE_CONNECTIONS_MAX = 64  # for each address
 QUEUE_SHARE = 0.8  # of a call's time, for the wait for a slot; the rest is for the response
@@ -80,6 +81,7 @@ class Cluster:
         self.runtime = runtime
         self.addresses = parse_addresses(servers, token)
         self.is_closed = False
+        self.restart_seconds = RESTART_SECONDS
         self._timeout = None if timeout is None else seconds("timeout", timeout)
         self._ca = ca or os.getenv("ARYAVARTH_TLS_CA")
         self._connection_class = connection_class

@@ -91,12 +91,12 @@ async function call({id, target, name, args, options: given}) {
 
 /** @param {any} error */
 function describe(error) {
-  const {status, problem, details, retryAfter} = error
+  const {status, problem, details, retryAfter, expires} = error
   const {name} = error.constructor
   const isOurs = error instanceof library.AryavarthError && name in library
   const isMisuse = error instanceof TypeError && !error.cause
   const kind = isOurs || error instanceof CallbackFailed ? name : isMisuse ? 'misuse' : 'foreign'
-  return {kind, status, problem, details, retry_after: retryAfter, shown: show(error)}
+  return {kind, status, problem, details, retry_after: retryAfter, expires, shown: show(error)}
 }
 
 for await (const line of createInterface({input: process.stdin})) {

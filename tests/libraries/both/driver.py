@@ -31,7 +31,7 @@ def describe(error: BaseException) -> dict[str, Any]:
     shown = f"{error!r} {vars(error)}\n" + "".join(traceback.format_exception(error))
     return {"kind": kind, "shown": shown} | {
         name: getattr(error, name, None)
-        for name in ("status", "problem", "details", "retry_after")}
+        for name in ("status", "problem", "details", "retry_after", "expires")}
 
 
 def to_change(fields: dict[str, Any]) -> Any:
