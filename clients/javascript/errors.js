@@ -2,33 +2,57 @@
 // The errors of the client, and which response becomes which. client.d.ts says what each means.
 
 /** @typedef {Partial<import('./client.js').AryavarthError>} Problem */
+/** @typedef {import('./client.js').AryavarthError} AryavarthError */
 
-export class AryavarthError extends Error {
-  /**
-   * @param {string} message
-   * @param {Problem} [from]
-   */
-  constructor(message, {status, problem, details, retryAfter} = {}) {
-    super(message)
-    this.name = new.target.name
-    this.status = status
-    this.problem = problem
-    this.details = details
-    this.retryAfter = retryAfter
+function defineClasses() {
+  class AryavarthError extends Error {
+    /**
+     * @param {string} message
+     * @param {Problem} [from]
+     */
+    constructor(message, {status, problem, details, retryAfter} = {}) {
+      super(message)
+      this.name = new.target.name
+      this.status = status
+      this.problem = problem
+      this.details = details
+      this.retryAfter = retryAfter
+    }
+  }
+  return {
+    AryavarthError,
+    DecodeError: class extends AryavarthError {},
+    LivesElsewhere: class extends AryavarthError {},
+    Locked: class extends AryavarthError {},
+    LockLost: class extends AryavarthError {},
+    NotAllowed: class extends AryavarthError {},
+    OutcomeUnknown: class extends AryavarthError {},
+    PreconditionFailed: class extends AryavarthError {},
+    RateLimited: class extends AryavarthError {},
+    StorageFull: class extends AryavarthError {},
+    TooLarge: class extends AryavarthError {},
+    Unavailable: class extends AryavarthError {}
   }
 }
 
-export class DecodeError extends AryavarthError {}
-export class LivesElsewhere extends AryavarthError {}
-export class Locked extends AryavarthError {}
-export class LockLost extends AryavarthError {}
-export class NotAllowed extends AryavarthError {}
-export class OutcomeUnknown extends AryavarthError {}
-export class PreconditionFailed extends AryavarthError {}
-export class RateLimited extends AryavarthError {}
-export class StorageFull extends AryavarthError {}
-export class TooLarge extends AryavarthError {}
-export class Unavailable extends AryavarthError {}
+/**
+ * A program may load this file twice, by `import` and by `require`. Both copies take the classes of
+ * the first, so that `instanceof` holds. Raise the number with each change of `defineClasses`:
+ * another version of the package may be loaded too.
+ */
+const REGISTRY = Symbol.for('aryavarth.errors.1')
+
+/** @returns {ReturnType<typeof defineClasses>} With a frozen globalThis, each copy has its own. */
+function sharedClasses() {
+  const value = Reflect.get(globalThis, REGISTRY) ?? Object.freeze(defineClasses())
+  Reflect.defineProperty(globalThis, REGISTRY, {value})
+  return value
+}
+
+export const {
+  AryavarthError, DecodeError, LivesElsewhere, LockLost, Locked, NotAllowed, OutcomeUnknown,
+  PreconditionFailed, RateLimited, StorageFull, TooLarge, Unavailable
+} = sharedClasses()
 
 /** @type {Record<string, typeof AryavarthError>} by the problem's type, or else by status */
 const CLASSES = {

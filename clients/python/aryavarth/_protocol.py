@@ -21,6 +21,7 @@ EPOCH = datetime.fromtimestamp(0, timezone.utc)
 MILLISECOND = timedelta(milliseconds=1)
 META = "aryavarth-meta-"
 MISSING = ("key-not-found",)
+MULTI_GET = "/multiget"
 EVENTS: dict[str, Literal["set", "delete", "expire"]] = {
     "Set": "set", "Rm": "delete", "Expire": "expire"}
 # httpx or a gateway would normalize or refuse these paths.
@@ -39,6 +40,11 @@ class Request:
     is_download: bool = False  # the caller reads the body of a success
     is_urgent: bool = False  # it does not queue behind other calls
     is_idle: bool = False  # the server waits for a change, so its silence is normal
+
+    @property
+    def is_read(self) -> bool:
+        """A read changes nothing, so it may be sent again."""
+        return self.method == "GET" or self.target.startswith(MULTI_GET)
 
 
 def key_bytes(key: str, may_be_empty: bool = False) -> bytes:
