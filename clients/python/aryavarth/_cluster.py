@@ -46,7 +46,7 @@ class Retries:
         # A gateway's 503 proves nothing: some send it when they lose the connection.
         stored_nothing = not is_node_failure or (status in (503, 507) and bool(error.problem))
         is_partial = "deleted" in (error.details or {}) and is_node_failure
-        if self.request.method != "GET" and was_sent and (is_partial or not stored_nothing):
+        if not self.request.is_read and was_sent and (is_partial or not stored_nothing):
             self.unknown = error
         is_spent = was_sent and not isinstance(self.request.body, bytes)
         if (is_spent or (self.unknown and not self.request.idempotent)
@@ -165,7 +165,7 @@ class Cluster:
                 return reply, connection
             self.keep(connection)
             retries.note(address, error, was_sent=True, was_connected=True)
-            if request.method != "GET" and not request.idempotent:
+            if not request.is_read and not request.idempotent:
                 # If the deadline cut off the next refusal, the outcome would be unknown.
                 retries.end = min(retries.end, deadline - 1.25 * (now() - reply.sent_at))
             if reply.status == 429:
@@ -176,7 +176,7 @@ class Cluster:
         """A write to a node that has frozen earlier would have an unknown outcome."""
         is_doubtful = address.heard_at < max(address.failed_at, now() - SILENCE_SECONDS)
         return not isinstance(request.body, bytes) or (
-            request.method != "GET" and len(self.addresses) > 1 and is_doubtful)
+            not request.is_read and len(self.addresses) > 1 and is_doubtful)
 
     async def _attempt(self, connection: Connection, request: Request, deadline: float) -> Reply:
         limit = max(request.stall, deadline - now(), POLL_SECONDS)
