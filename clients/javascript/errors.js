@@ -3,6 +3,7 @@
 
 /** @typedef {Partial<import('./client.js').AryavarthError>} Problem */
 /** @typedef {import('./client.js').AryavarthError} AryavarthError */
+/** @typedef {import('./client.js').OutcomeUnknown} OutcomeUnknown */
 
 function defineClasses() {
   class AryavarthError extends Error {
