@@ -41,6 +41,15 @@ class Updates(Updating):
         self.assertEqual((last.body, read.body, read.revision(), read.field("Content-Type")),
                          (b"-42\n", b"-42", last.revision(), "text/plain; charset=utf-8"))
 
+    def test_only_the_increment_that_creates_a_counter_can_make_it_json(self):
+        as_json = {"Prefer": "counter=json"}
+        for name, first, second, expected in (("json", as_json, None, "application/json"),
+                                              ("text", None, as_json, "text/plain; charset=utf-8")):
+            self.incr(name, "incr=10&ttl=1h", first).expect(200)
+            self.assertEqual(self.incr(name, "incr", second).expect(200).body, b"11\n")
+            read = self.key("GET", name).expect(200)
+            self.assertEqual((read.body, read.field("Content-Type")), (b"11", expected))
+
     def test_a_rate_limit_keeps_its_window(self):
         end = self.incr("k", "incr=2&max=3&ttl=1h").expect(200).field("Aryavarth-Expires")
         self.assertIsNotNone(end)

@@ -11,6 +11,7 @@
 #include "api/keys/value_headers.h"
 #include "api/message/conditional.h"
 #include "api/message/context.h"
+#include "api/message/negotiate.h"
 #include "api/message/problem.h"
 #include "api/message/response.h"
 #include "api/message/uri.h"
@@ -100,6 +101,8 @@ enum ary_step ary_update_check_increment(struct ary_api *api, struct ary_call *c
 				      .delta = 1,
 				      .min = INT64_MIN,
 				      .max = INT64_MAX};
+	if (ary_call_has(call, ARY_FIELD_PREFER) && ary_prefer_is(call, "counter", "json"))
+		call->write.attributes.type = ary_bytes_of(ARY_TYPE_JSON);
 	step = read_number(call, "incr", true, &update->delta);
 	if (step == ARY_STEP_GO_ON)
 		step = read_number(call, "min", false, &update->min);

@@ -174,7 +174,8 @@ static void adopt(struct ary_update_round *round, struct ary_write *write, struc
 				: update->kind == ARY_UPDATE_TOUCH || update->sets_ttl;
 
 	if (!round->exists)
-		set->attributes.type = ary_bytes_of(COUNTER_TYPE);
+		set->attributes.type = write->attributes.type.size > 0 ? write->attributes.type
+								       : ary_bytes_of(COUNTER_TYPE);
 	if (set->attributes.sha256.size > 0 && !ary_bytes_equal(value, set->value))
 		set->attributes.sha256 = (struct ary_bytes){NULL, 0};
 	if (sets_ttl) {

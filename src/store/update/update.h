@@ -39,7 +39,8 @@ enum {
 
 /* The numbers of the next two enums travel between the nodes of a cluster. */
 enum ary_update_kind {
-	/* Adds `delta` to a counter. A missing key counts as 0, and gets the write's `ttl_ms`. */
+	/* Adds `delta` to a counter. A missing key counts as 0, and gets the write's `ttl_ms` and
+	 * `attributes.type`. Without a type it is text, as with a leader of version 0.5.0. */
 	ARY_UPDATE_INCREMENT,
 	/* Writes the value again, with the write's `ttl_ms`. */
 	ARY_UPDATE_TOUCH,
