@@ -497,7 +497,7 @@ paths:
         **Multi-get**: `key` and `key_b64` name up to 1,000 keys. The response is one page with these keys, in the order
         of the request. A missing key is left out, a repeated key comes once, and `next` is null. Only `include` and
         `consistency` can be added. The token needs `get` for each key, and one shard must own all keys. The URL must
-        fit into `--max-target-bytes`.
+        fit into `--max-target-bytes`; `POST /multiget` has no such limit.
 
         A multi-get is a snapshot: all values are of one moment. Pass each `seq` as `if_seq` of a transaction (0 for a
         missing key) to get an optimistic transaction. If the keys do not fit on one page, the response is 413.
@@ -1021,8 +1021,9 @@ paths:
       summary: Increment or decrement a counter.
       description: |
         Adds `incr` to the value, which must be a signed 64-bit decimal integer. White space around the number is
-        allowed. A missing or expired key counts as 0, and becomes `text/plain`. The stored value is the bare number.
-        A POST without `incr` gets 405. A value that is not such an integer gets 409 `not-a-number`.
+        allowed. A missing or expired key counts as 0, and becomes `text/plain`, or JSON with `Prefer: counter=json`.
+        The stored value is the bare number. A POST without `incr` gets 405. A value that is not such an integer gets
+        409 `not-a-number`.
 
         **Rate limit**: with `min` or `max`, a result outside these bounds gets 409 `out-of-range` and changes nothing.
         `ttl`, or else `--default-ttl`, applies only if the increment creates the key.
@@ -1047,6 +1048,7 @@ paths:
         - $ref: '#/components/parameters/IfNoneMatch'
         - $ref: '#/components/parameters/Durability'
         - $ref: '#/components/parameters/AryavarthDurability'
+        - $ref: '#/components/parameters/PreferCounter'
       responses:
         '200':
           $ref: '#/components/responses/Counter'
@@ -1491,6 +1493,7 @@ paths:
         - $ref: '#/components/parameters/IfNoneMatch'
         - $ref: '#/components/parameters/Durability'
         - $ref: '#/components/parameters/AryavarthDurability'
+        - $ref: '#/components/parameters/PreferCounter'
       responses:
         '200':
           $ref: '#/components/responses/Counter'
@@ -1672,6 +1675,93 @@ paths:
         - $ref: '#/components/parameters/Durability'
         - $ref: '#/components/parameters/Consistency'
         - $ref: '#/components/parameters/Fence'
+      responses:
+        '204':
+          $ref: '#/components/responses/Options'
+        '400':
+          $ref: '#/components/responses/BadRequest'
+        '401':
+          $ref: '#/components/responses/TokenRequired'
+        '414':
+          $ref: '#/components/responses/TooLong'
+        '417':
+          $ref: '#/components/responses/ExpectationFailed'
+        '421':
+          $ref: '#/components/responses/HostNotServed'
+        '431':
+          $ref: '#/components/responses/HeadersTooLarge'
+        '501':
+          $ref: '#/components/responses/NotImplemented'
+        '503':
+          $ref: '#/components/responses/Unavailable'
+  /multiget:
+    post:
+      operationId: multiGet
+      tags: [keys]
+      summary: Get up to 1,000 keys as one snapshot, also if they do not fit into a URL.
+      description: |
+        The same as the multi-get of `GET /keys`, with the keys in the body. It is a read: the token needs `get` for
+        each key, it counts toward no write rate, and a shard sends it again to another node of the owner.
+
+        Version 0.5.0 and earlier respond with 404, also through a newer shard that proxies to them.
+      parameters:
+        - $ref: '#/components/parameters/Include'
+        - $ref: '#/components/parameters/Consistency'
+      requestBody:
+        required: true
+        description: A JSON array of up to 2 MiB. The Content-Type does not matter.
+        content:
+          application/json:
+            schema:
+              type: array
+              maxItems: 1000
+              items:
+                $ref: '#/components/schemas/NamedKey'
+            examples:
+              keys:
+                summary: Two keys, and one that is not UTF-8
+                value:
+                  - greeting
+                  - a/b
+                  - key_b64: /w==
+      responses:
+        '200':
+          $ref: '#/components/responses/Page'
+        '400':
+          $ref: '#/components/responses/BadRequest'
+        '401':
+          $ref: '#/components/responses/TokenRequired'
+        '403':
+          $ref: '#/components/responses/NotAllowed'
+        '404':
+          $ref: '#/components/responses/NoSuchResource'
+        '409':
+          $ref: '#/components/responses/LivesElsewhere'
+        '413':
+          $ref: '#/components/responses/MultiGetTooLarge'
+        '414':
+          $ref: '#/components/responses/TooLong'
+        '417':
+          $ref: '#/components/responses/ExpectationFailed'
+        '421':
+          $ref: '#/components/responses/HostNotServed'
+        '429':
+          $ref: '#/components/responses/TooManyRequests'
+        '431':
+          $ref: '#/components/responses/HeadersTooLarge'
+        '500':
+          $ref: '#/components/responses/ReadFailed'
+        '501':
+          $ref: '#/components/responses/NotImplemented'
+        '503':
+          $ref: '#/components/responses/Unavailable'
+    options:
+      operationId: multiGetOptions
+      tags: [keys]
+      summary: List the supported methods; also for CORS preflight requests.
+      parameters:
+        - $ref: '#/components/parameters/Include'
+        - $ref: '#/components/parameters/Consistency'
       responses:
         '204':
           $ref: '#/components/responses/Options'
@@ -4507,6 +4597,15 @@ components:
       schema:
         type: string
       example: keys-only
+    PreferCounter:
+      name: Prefer
+      in: header
+      description: |
+        With `counter=json`, an increment that creates its key stores the type `application/json`, so that clients read
+        the counter as a number. An existing key keeps its type. A leader or shard of version 0.5.0 or earlier ignores it.
+      schema:
+        type: string
+      example: counter=json
     PreferReturn:
       name: Prefer
       in: header
@@ -6895,6 +6994,41 @@ components:
                 title: Response too large
                 status: 413
                 detail: 'a page ends at 1048576 bytes of text or 4194304 bytes of stored values, and holds only 2 of these keys'
+    MultiGetTooLarge:
+      description: The keys do not fit on one page, or the body is over 2 MiB (`value-too-large`). Ask for fewer keys.
+      x-problems:
+        - response-too-large
+        - value-too-large
+      headers:
+        Cache-Control:
+          $ref: '#/components/headers/CacheControl'
+        X-Content-Type-Options:
+          $ref: '#/components/headers/ContentTypeOptions'
+        Vary:
+          $ref: '#/components/headers/Vary'
+        Aryavarth-Seq:
+          $ref: '#/components/headers/AryavarthSeq'
+        X-Request-Id:
+          $ref: '#/components/headers/RequestId'
+        Server-Timing:
+          $ref: '#/components/headers/ServerTiming'
+        Access-Control-Allow-Origin:
+          $ref: '#/components/headers/AllowOrigin'
+        Access-Control-Expose-Headers:
+          $ref: '#/components/headers/ExposeHeaders'
+        Timing-Allow-Origin:
+          $ref: '#/components/headers/TimingAllowOrigin'
+      content:
+        application/problem+json:
+          schema:
+            $ref: '#/components/schemas/Problem'
+          examples:
+            response-too-large:
+              value:
+                type: /problems/response-too-large
+                title: Response too large
+                status: 413
+                detail: 'a page ends at 1048576 bytes of text or 4194304 bytes of stored values, and holds only 2 of these keys'
     UnsupportedPatch:
       description: The body is not a JSON merge patch by its Content-Type, or it has a Content-Encoding.
       x-problems:
@@ -8059,6 +8193,21 @@ components:
           contentEncoding: base64
         parts:
           type: object
+    NamedKey:
+      description: A key of a multi-get. Only `key_b64` can have U+0000, or bytes that are not UTF-8.
+      type: [string, object]
+      minLength: 1
+      minProperties: 1
+      maxProperties: 1
+      additionalProperties: false
+      properties:
+        key:
+          type: string
+          minLength: 1
+        key_b64:
+          type: string
+          contentEncoding: base64
+          minLength: 1
     BatchChange:
       type: object
       description: One change of a transaction. Has `key` or `key_b64`. A `Set` also has `value` or `value_b64`.

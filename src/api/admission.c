@@ -210,6 +210,7 @@ static enum ary_step find_action(struct ary_api *api, struct ary_call *call)
 		call->action = NULL;
 	if (call->action == NULL)
 		return ary_problem_hint_method(api, call);
+	call->is_read_post = call->action->is_read_post;
 	if (call->query.size == 0 || call->action->variants == NULL)
 		return ARY_STEP_GO_ON;
 	return select_variant(call);
@@ -223,7 +224,7 @@ static enum ary_step check_origin(struct ary_api *api, struct ary_call *call)
 
 	if (call->has_password && origins != NULL && strcmp(origins, "*") == 0)
 		origins = NULL;
-	if (call->method != ARY_POST || !ary_cors_is_foreign(origins, call))
+	if (call->method != ARY_POST || call->is_read_post || !ary_cors_is_foreign(origins, call))
 		return ARY_STEP_GO_ON;
 	return ary_problem_respond(call, ARY_PROBLEM_FOREIGN_ORIGIN,
 				   "web pages of its origin may not send a POST");
@@ -231,10 +232,11 @@ static enum ary_step check_origin(struct ary_api *api, struct ary_call *call)
 
 enum ary_step ary_admission_refuse_body(struct ary_call *call)
 {
-	return ary_problem_respond(call, ARY_PROBLEM_UNEXPECTED_BODY, "%s",
-				   call->method == ARY_POST && call->route->has_key
-					   ? "an increment has no body; send the amount as ?incr=N"
-					   : "only writes, and DELETE with lock, accept a body");
+	return ary_problem_respond(
+		call, ARY_PROBLEM_UNEXPECTED_BODY, "%s",
+		call->method == ARY_POST && call->route->has_key
+			? "an increment has no body; send the amount as ?incr=N"
+			: "only writes, POST /multiget and DELETE with lock accept a body");
 }
 
 /* Sets the size limit of CALL's body, and checks Content-Length against it. A chunked body is not

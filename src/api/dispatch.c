@@ -151,7 +151,7 @@ static void add_common_fields(struct ary_api *api, struct ary_call *call)
 	if (call->response.status == 401 && !call->is_proxied)
 		ary_response_constant(&call->response, "WWW-Authenticate",
 				      ary_access_challenge(call));
-	if (call->method == ARY_GET || call->method == ARY_HEAD)
+	if (ary_call_is_read(call))
 		ary_compressor_apply(&api->compressor, call);
 	add_request_id(call);
 	ary_consistency_add_seq(api, call);
@@ -339,8 +339,7 @@ bool ary_api_may_abort(const struct ary_call *call)
 	if (call->usage.is_paused || ary_cold_read_is_deferred(call) || ary_proxy_is_active(call) ||
 	    ary_walk_is_proxied(call))
 		return false;
-	return (call->method != ARY_GET && call->method != ARY_HEAD) ||
-	       call->action->begin == ary_undo_begin;
+	return !ary_call_is_read(call) || call->action->begin == ary_undo_begin;
 }
 
 enum ary_step ary_api_finish(struct ary_api *api, struct ary_call *call)

@@ -35,6 +35,7 @@ static const char *const list_parameters[] = {
 	"contains", "include", "count", "consistency", "key",	"key_b64", "shards", NULL,
 };
 static const char *const multiget_parameters[] = {"key", "key_b64", "include", "consistency", NULL};
+static const char *const multiget_post_parameters[] = {"include", "consistency", NULL};
 /* The parameters of a GET of a key. They include `fence`, which only writes use, because Terraform
  * sends the same URL with all methods. */
 static const char *const get_parameters[] = {"at",	    "history", "limit", "next",
@@ -339,6 +340,19 @@ static const struct ary_route routes[] = {
 	KEY(ARY_KEYS_BASE64_PATH, true),
 	COLLECTION("/keys"),
 	COLLECTION("/keys/"),
+	{
+		.path = "/multiget",
+		.needs_store = true,
+		.sheds_reads = true,
+		.actions = {[ARY_POST] = {.permission = ARY_PERMISSION_GET,
+					  .scope = ARY_SCOPE_NAMED,
+					  .takes_body = true,
+					  .is_read_post = true,
+					  .body_bytes_max = ARY_MULTIGET_BODY_BYTES_MAX,
+					  .reads_first = true,
+					  .parameters = multiget_post_parameters,
+					  .begin = ary_multiget_post}},
+	},
 	{
 		.path = ARY_CHANGES_PATH,
 		.needs_store = true,

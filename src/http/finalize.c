@@ -90,11 +90,6 @@ bool ary_finalize_trailers(const struct ary_exchanges *shared, struct ary_http_r
 	return ary_header_space_fits_write(&request->call, request->room_bytes);
 }
 
-static bool is_read(const struct ary_call *call)
-{
-	return call->method == ARY_GET || call->method == ARY_HEAD;
-}
-
 /* Replaces the response by a 431 if its head does not fit into the connection's memory. This is
  * only done for reads. A write is already committed by now, so the room for its reply was checked
  * before the write. */
@@ -102,7 +97,7 @@ static void check_header_space(struct ary_exchanges *shared, struct ary_http_req
 {
 	const struct ary_call *call = &request->call;
 
-	if (call->response.status < 400 && is_read(call) &&
+	if (call->response.status < 400 && ary_call_is_read(call) &&
 	    !ary_header_space_fits(&call->response, request->room_bytes))
 		ary_finalize_refuse_head(shared, request);
 }
@@ -148,7 +143,7 @@ uint64_t ary_finalize_response(struct ary_exchanges *shared, struct ary_http_req
 		check_header_space(shared, request);
 		if (ary_reply_is_size_only(call))
 			ary_reply_drop_body(&call->response);
-		if (!ary_reply_charge(&call->response, is_read(call), flight_bytes)) {
+		if (!ary_reply_charge(&call->response, ary_call_is_read(call), flight_bytes)) {
 			ary_api_refuse_body(shared->api, call, ARY_BUSY);
 			ARY_CHECK(ary_reply_charge(&call->response, false, flight_bytes));
 		}

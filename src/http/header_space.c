@@ -131,7 +131,7 @@ bool ary_header_space_fits_write(const struct ary_call *call, size_t bytes)
 {
 	if (call->method == ARY_DELETE || call->method == ARY_PATCH)
 		return bytes >= REPLY_HEAD_BYTES;
-	if (call->method != ARY_PUT && call->method != ARY_POST)
+	if (call->is_read_post || (call->method != ARY_PUT && call->method != ARY_POST))
 		return true;
 	return bytes >= REPLY_HEAD_BYTES + PATH_BYTES + call->key.size * ENCODED_BYTES;
 }

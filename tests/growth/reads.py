@@ -3,6 +3,7 @@
 cost more in a larger store."""
 import base64
 import datetime
+import json
 import re
 import time
 import urllib.parse
@@ -154,6 +155,10 @@ def count_routes(node, owners, fields):
         with node.count(target):
             node.send("HEAD", target.format(**fields)).receive().expect(200)
             get_as_everybody(target.format(**fields))
+    with node.count("POST /multiget"):
+        for token in ADMIN, *owners:
+            node.ask("POST", "/multiget?include=value", json.dumps(OWN_KEYS),
+                     token=token).expect(200)
     for accept, target in FORMATS.items():
         with node.count(f"{target} as {accept}"):
             get_as_everybody(target.format(**fields), accept)

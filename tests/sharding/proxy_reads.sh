@@ -56,4 +56,11 @@ check "the token gets its value" grep -q '"value":"of p/ann/1"' body
 ask 403 -u "x:$(cat token)" "$url_a/keys?key=p/ann/1&key=p/bob/1"
 ask 403 -u "x:$(cat token)" -H 'Aryavarth-Permissions: get=p/ann/1' "$url_a/keys?key=p/ann/2"
 ask 401 "$url_a/keys?key=p/ann/1"
+ask 200 -u "x:$(cat token)" -T - -X POST "$url_a/multiget?include=value" <<<'["p/ann/1"]'
+check "a chunked POST gets the value" grep -q '"value":"of p/ann/1"' body
+ask 403 -u "x:$(cat token)" -d '["p/ann/1","p/bob/1"]' "$url_a/multiget"
+# A read never has an unknown outcome.
+stop KILL b
+ask 503 -u "x:$(cat token)" -d '["p/ann/1"]' "$url_a/multiget"
+is_problem place-unreachable
 finish

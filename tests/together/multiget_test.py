@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """Promise: a multi-get means the same in every topology. suite.py runs this."""
 import base64
+import gzip
 import json
 
 from case import Case
@@ -17,8 +18,29 @@ class Getting(Case):
     def get(self, names, query="include=value"):
         return self.ask("GET", f"{self.target(*names)}&{query}")
 
+    def post(self, names, query="include=value", headers=None):
+        keys = json.dumps([self.prefix + name for name in names])
+        return self.ask("POST", f"/multiget?{query}", keys, headers)
+
 
 class Multiget(Getting):
+    def test_a_post_reads_what_a_get_reads(self):
+        self.put("a?ttl=1h", b"\xff")
+        self.put("b", b"2" * 100_000)
+        names, query = ["b", "missing", "a", "b"], "include=meta,value"
+        page = self.get(names, query).expect(200).body
+        self.assertEqual(self.post(names, query, {"Prefer": "wait=5"}).expect(200).body, page)
+        packed = self.post(names, query + "&consistency=stale", {"Accept-Encoding": "gzip"})
+        self.assertEqual(gzip.decompress(packed.expect(200).body), page)
+        self.ask("OPTIONS", f"/multiget?{query}&consistency=stale").expect(204)
+
+    def test_each_key_of_a_post_needs_the_permission_get_and_the_same_shard(self):
+        self.put("k", b"v")
+        own = self.topology.node.ask("POST", "/multiget", f'["{self.prefix}k"]', token=GETTER)
+        self.assertEqual(len(own.expect(200).json()["keys"]), 1)
+        self.ask("POST", "/multiget", json.dumps([self.prefix + "k", FOREIGN_KEY])).expect(
+            self.outcome_of("a multi-get inside and outside the prefix"))
+
     def test_keys_come_as_in_a_list_but_in_the_order_of_the_request(self):
         self.put("a?ttl=1h", b"\xff", {"Aryavarth-Meta-Author": "Ada"})
         self.put("b", b"2")
@@ -70,6 +92,14 @@ class Limits(Getting):
         self.assertEqual(len(self.get(["k"], others).expect(200).json()["keys"]), 1)
         self.get(["k", "k"], others).expect("400 invalid-parameter")
 
+    def test_a_post_may_name_1000_keys_in_2_mib(self):
+        self.put("k", b"v")
+        names = [f"{number:0900}" for number in range(999)] + ["k"]
+        self.post([*names, "k"]).expect("400 invalid-parameter")
+        body = json.dumps([self.prefix + name for name in names]).ljust(2 * MIB)
+        self.assertEqual(len(self.ask("POST", "/multiget", body).expect(200).json()["keys"]), 1)
+        self.ask("POST", "/multiget", body + " ").expect("413 value-too-large")
+
     def test_a_response_is_one_page(self):
         self.put("small", b"v")
         self.put("full", b"v" * MIB)
@@ -78,4 +108,5 @@ class Limits(Getting):
         self.assertEqual([(entry["size"], len(entry.get("value", ""))) for entry in entries],
                          [(MIB + 1, 0), (1, 1), (MIB, MIB)])
         self.get(["full", "small"]).expect("413 response-too-large")
+        self.post(["full", "small"]).expect("413 response-too-large")
         self.ask("DELETE", "/keys?prefix=" + self.prefix).expect(200)

@@ -69,14 +69,15 @@ static void begin_step(struct slot *slot, uint64_t step)
 
 static bool is_for_keys(const struct ary_route *route)
 {
-	return route != NULL && route->actions[ARY_GET].scope != ARY_SCOPE_ALL;
+	return route != NULL && (route->actions[ARY_GET].scope != ARY_SCOPE_ALL ||
+				 route->actions[ARY_POST].scope != ARY_SCOPE_ALL);
 }
 
-static enum kind kind_of(enum ary_method method, unsigned status)
+static enum kind kind_of(const struct ary_call *call, unsigned status)
 {
 	if (status >= 500)
 		return ERRORS;
-	return method == ARY_GET || method == ARY_HEAD || method == ARY_PROPFIND ? READS : WRITES;
+	return ary_call_is_read(call) || call->method == ARY_PROPFIND ? READS : WRITES;
 }
 
 void ary_traffic_count(struct ary_traffic *traffic, const struct ary_call *call, unsigned status,
@@ -89,7 +90,7 @@ void ary_traffic_count(struct ary_traffic *traffic, const struct ary_call *call,
 		return;
 	if (atomic_load_explicit(&slot->step, memory_order_relaxed) != step)
 		begin_step(slot, step);
-	ary_count_own(&slot->requests[kind_of(call->method, status)], 1);
+	ary_count_own(&slot->requests[kind_of(call, status)], 1);
 	if (duration_ns != NULL)
 		ary_histogram_add(&slot->durations, *duration_ns);
 }

@@ -302,7 +302,7 @@ static enum ary_step check_need(struct ary_call *call, const struct ary_need *ne
 	return access == ARY_ACCESS_GRANTED ? ARY_STEP_GO_ON : refuse(call, need, access);
 }
 
-/* Checks NEED for each key that the query of CALL names. */
+/* Checks NEED for each key that the multi-get CALL names. */
 static enum ary_step check_named_keys(struct ary_call *call, struct ary_need need)
 {
 	struct ary_key_query named;

@@ -399,6 +399,7 @@ struct ary_call {
 	/* what `grant` was then, a reference; the upstream request borrows it */
 	struct ary_grant *proxied_grant;
 	enum ary_method method;
+	bool is_read_post; /* as in the action that the request has selected */
 	/* bit mask of the request's headers, by enum ary_field_id; set before the request is
 	 * checked */
 	uint64_t fields_seen;
@@ -459,6 +460,12 @@ void ary_call_wake_on_write(struct ary_write *write);
 /* Whether the client of the parked CALL has disconnected. Always false while WAITED_MS, the time
  * parked so far, is short: a client that has only half-closed looks the same. */
 bool ary_call_is_abandoned(const struct ary_call *call, uint64_t waited_ms);
+
+/* Whether CALL changes nothing. It then counts as a read, and a proxy may send it again. */
+static inline bool ary_call_is_read(const struct ary_call *call)
+{
+	return call->method == ARY_GET || call->method == ARY_HEAD || call->is_read_post;
+}
 
 /* The value of the first field with ID, or NULL. */
 const struct ary_bytes *ary_call_field(const struct ary_call *call, enum ary_field_id id);

@@ -21,7 +21,7 @@ enum ary_permission {
 enum ary_scope {
 	ARY_SCOPE_ALL,	  /* every key */
 	ARY_SCOPE_KEY,	  /* the key in the path */
-	ARY_SCOPE_NAMED,  /* each key that the query names; see api/message/key_query.h */
+	ARY_SCOPE_NAMED,  /* each key that a multi-get names; see api/message/key_query.h */
 	ARY_SCOPE_PREFIX, /* every key that begins with the parameter `prefix` */
 	/* some keys under the parameter `prefix`; the handler omits those that the caller lacks the
 	 * permission for */

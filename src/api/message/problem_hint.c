@@ -53,7 +53,7 @@ static struct mistake find_mistake(const struct ary_call *call)
 					"curl -X PUT --data-binary VALUE"};
 	if (ary_route_is_changes(call))
 		return (struct mistake){"changes are sent with POST", "curl -X POST -T FILE"};
-	if (call->route->actions[ARY_POST].takes_body)
+	if (call->route->actions[ARY_POST].scope == ARY_SCOPE_PREFIX)
 		return (struct mistake){"the name of the key is missing", "curl -T FILE"};
 	return (struct mistake){0};
 }

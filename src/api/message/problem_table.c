@@ -9,7 +9,7 @@
 static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 	[ARY_PROBLEM_BAD_REQUEST] = {
 		"bad-request", 400, 0, "Bad request",
-		"The request breaks a rule of HTTP.",
+		"The request breaks a rule of HTTP, or its body is malformed.",
 		"Correct what the detail names. A client library or a proxy may have caused it."},
 	[ARY_PROBLEM_BAD_TARGET] = {
 		"bad-target", 400, 0, "Bad request target",
@@ -44,8 +44,8 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 		"Use one of the values that the detail names."},
 	[ARY_PROBLEM_UNEXPECTED_BODY] = {
 		"unexpected-body", 400, 0, "Unexpected body",
-		"The request has a body, but only PUT, PATCH, DELETE with lock, POST /keys and "
-		"POST /changes accept one.",
+		"The request has a body, but only PUT, PATCH, DELETE with lock, and a POST to "
+		"/keys, /changes or /multiget accept one.",
 		"Send the request without a body."},
 	[ARY_PROBLEM_BAD_CONDITION] = {
 		"bad-condition", 400, 0, "Malformed precondition",
@@ -242,7 +242,7 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 	[ARY_PROBLEM_TARGET_TOO_LONG] = {
 		"target-too-long", 414, 0, "Request target too long",
 		"The request target is longer than the server accepts.",
-		"Use a shorter key or query."},
+		"Use a shorter key or query. For a multi-get of many keys, use POST /multiget."},
 	[ARY_PROBLEM_KEY_TOO_LONG] = {
 		"key-too-long", 414, 0, "Key too long",
 		"The key is longer than the maximum for keys.",

@@ -27,6 +27,7 @@ struct ary_action {
 	enum ary_permission permission;
 	enum ary_scope scope;
 	bool takes_body;
+	bool is_read_post;	 /* a POST that only reads; see ary_call_is_read */
 	uint64_t body_bytes_max; /* body size limit; 0: the limit for values */
 	bool reads_first;	 /* `begin` reads, so a cluster does a ReadIndex first */
 	/* Parameters are not checked. Health probes, statistics and HTML pages set this, because
@@ -60,7 +61,7 @@ struct ary_route {
 	bool needs_store;	/* 503 until the store is open */
 	bool allows_any_origin; /* CORS: pages of every origin may read the response */
 	bool is_probe;		/* health probe: answered even above the connection limit */
-	bool sheds_reads;	/* GET and HEAD may get 503 in an overload (api/rate/shed.h) */
+	bool sheds_reads;	/* reads may get 503 in an overload (api/rate/shed.h) */
 	/* Indexed by method. The GET action also serves HEAD. OPTIONS needs no entry, because every
 	 * route supports it. */
 	struct ary_action actions[ARY_METHOD_COUNT];

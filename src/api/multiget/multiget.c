@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "api/multiget/multiget.h"
 
+#include "api/auth/authorize.h"
 #include "api/keys/cold_read.h"
 #include "api/list/list_query.h"
 #include "api/list/list_writer.h"
@@ -154,7 +155,8 @@ enum ary_step ary_multiget_get(struct ary_api *api, struct ary_call *call)
 	while (step == ARY_STEP_GO_ON) {
 		struct ary_placements *table = ary_placements_hold(store);
 
-		step = route(api, call, &named, table);
+		if (named.count > 0)
+			step = route(api, call, &named, table);
 		if (step == ARY_STEP_GO_ON)
 			step = read_keys(store, call, &named, &query, table);
 		ary_placements_release(table);
@@ -162,4 +164,14 @@ enum ary_step ary_multiget_get(struct ary_api *api, struct ary_call *call)
 	ary_key_query_release(&named);
 	ary_list_query_release(&query);
 	return step;
+}
+
+enum ary_step ary_multiget_post(struct ary_api *api, struct ary_call *call)
+{
+	if (call->body.size == 0)
+		return ary_problem_respond(call, ARY_PROBLEM_BAD_REQUEST,
+					   "send a JSON array of keys as the body");
+	/* The admission came before the body, and so has checked no key. */
+	return ary_access_check(call) == ARY_STEP_GO_ON ? ary_multiget_get(api, call)
+							: ARY_STEP_RESPOND;
 }

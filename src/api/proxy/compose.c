@@ -145,16 +145,17 @@ static bool has_dot_segment(const struct ary_call *call)
 
 static void set_timeouts(const struct ary_call *call, struct ary_upstream_request *outgoing)
 {
-	uint64_t wait_ms = ary_call_has(call, ARY_FIELD_PREFER) ? ary_prefer_wait_ms(call) : 0;
+	bool may_wait = ary_call_has(call, ARY_FIELD_PREFER) && !call->is_read_post;
+	uint64_t wait_ms = may_wait ? ary_prefer_wait_ms(call) : 0;
 	bool removes_many = call->method == ARY_DELETE && !call->route->has_key;
 
 	outgoing->timeout_ms = removes_many ? ARY_FAILOVER_DELETE_MS
 					    : ARY_FAILOVER_TIMEOUT_MS + wait_ms;
 	/* The owning shard may retry an update for a while, and then knows its outcome. */
 	outgoing->timeout_ms += ary_proxy_is_update(call) ? ARY_UPDATE_CONFLICT_MS : 0;
-	outgoing->is_endless = ary_proxy_is_read(call) &&
+	outgoing->is_endless = ary_call_is_read(call) &&
 			       (wait_ms > 0 || ary_route_is_changes(call));
-	outgoing->client_fd = ary_proxy_is_read(call) && wait_ms > 0 ? call->client_fd : 0;
+	outgoing->client_fd = ary_call_is_read(call) && wait_ms > 0 ? call->client_fd : 0;
 	outgoing->grant = outgoing->is_endless ? call->grant : NULL;
 }
 
@@ -197,8 +198,8 @@ enum ary_step ary_compose_request(struct ary_api *api, struct ary_call *call,
 	    !ary_proxy_request_fields(call, 0, &outgoing->fields))
 		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
 	outgoing->method = call->method;
-	/* A read may come with an empty chunked body. Do not forward it, because libcurl could not
-	 * retry a request that has a body. */
+	outgoing->is_read_post = call->is_read_post;
+	/* A GET may come with an empty chunked body, which is not forwarded. */
 	outgoing->has_body = call->action->takes_body &&
 			     (request->has_body || call->method != ARY_DELETE);
 	outgoing->body_bytes = request->has_length ? request->length : ARY_LENGTH_UNKNOWN;

@@ -40,11 +40,6 @@ ARY_MUST_CHECK bool ary_proxy_address(struct ary_upstream_request *outgoing,
 				      const struct ary_placement *placement,
 				      struct ary_bytes target);
 
-static inline bool ary_proxy_is_read(const struct ary_call *call)
-{
-	return call->method == ARY_GET || call->method == ARY_HEAD;
-}
-
 /* Whether CALL is an increment or a patch. */
 static inline bool ary_proxy_is_update(const struct ary_call *call)
 {

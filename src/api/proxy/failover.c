@@ -148,6 +148,7 @@ static bool compose_request(const struct job *job, struct ary_bytes path,
 	const struct ary_upstream_request *request = &job->request;
 
 	attempt->method = request->method;
+	attempt->is_read_post = request->is_read_post;
 	attempt->has_body = request->has_body;
 	attempt->body_bytes = request->body_bytes;
 	attempt->timeout_ms = request->timeout_ms;

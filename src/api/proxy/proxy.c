@@ -48,7 +48,7 @@ static enum ary_step check_proxied(struct ary_api *api, struct ary_call *call)
 		return ary_problem_respond(call, ARY_PROBLEM_PLACEMENT_UNKNOWN,
 					   "another shard proxied this request, but this store has "
 					   "no placement map; was its disk lost?");
-	if (call->method == ARY_GET || call->method == ARY_HEAD)
+	if (ary_call_is_read(call))
 		return ARY_STEP_GO_ON;
 	/* A restored shard takes JSON lines for a part of its restore, which may overwrite them. */
 	if (!ary_placements_are_known(ary_api_store(api)))
@@ -189,7 +189,7 @@ static enum ary_step check_grant(struct ary_api *api, struct ary_call *call)
 		return ARY_STEP_RESPOND;
 	if (call->proxied_action->scope != ARY_SCOPE_FILTERED)
 		return ARY_STEP_GO_ON;
-	if (!ary_proxy_is_read(call) && outgoing->grant != NULL)
+	if (!ary_call_is_read(call) && outgoing->grant != NULL)
 		return ary_problem_respond(
 			call, ARY_PROBLEM_OUTCOME_UNKNOWN,
 			"the permissions of the caller have changed; some lines may be applied");
@@ -242,7 +242,7 @@ static enum ary_step begin(struct ary_api *api, struct ary_call *call)
 		outgoing->body_bytes = call->body.size;
 	/* Only a plain read may outlive its connection: all others look at the client's socket. */
 	call->is_brief = ary_upstream_is_read(outgoing) && !outgoing->is_endless;
-	call->is_waiter = ary_proxy_is_read(call) &&
+	call->is_waiter = ary_call_is_read(call) &&
 			  (outgoing->client_fd > 0 || call->changes.follows);
 	return begin_chunk(api, call);
 }
@@ -262,7 +262,7 @@ static void finish(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_upstream_request *outgoing = call->work;
 
-	if (!ary_proxy_is_read(call)) {
+	if (!ary_call_is_read(call)) {
 		respond(api, call);
 		return;
 	}

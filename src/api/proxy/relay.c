@@ -27,6 +27,7 @@ static void prepare(void *context, void (*wake)(void *wake_context), void *wake_
 	struct ary_upstream_request *outgoing = context;
 
 	outgoing->body.size = 0;
+	outgoing->chunk = (struct ary_bytes){NULL, 0}; /* the request's body is freed by now */
 	outgoing->wake = wake;
 	outgoing->wake_context = wake_context;
 	if (outgoing->is_done)
@@ -81,7 +82,7 @@ static void set_body(struct ary_call *call, struct ary_upstream_request *outgoin
 		outgoing->client_fd = 0;
 	else if (call->changes.follows)
 		outgoing->client_fd = call->client_fd;
-	if (ary_proxy_is_read(call) && call->proxied_action->scope == ARY_SCOPE_FILTERED)
+	if (ary_call_is_read(call) && call->proxied_action->scope == ARY_SCOPE_FILTERED)
 		outgoing->grant = call->grant;
 	response->source = (struct ary_body_source){.next = take_part,
 						    .destroy = ary_compose_destroy,
@@ -132,7 +133,7 @@ void ary_relay_respond(struct ary_call *call, struct ary_upstream_request *outgo
 	if (err.status == ARY_OK &&
 	    !ary_proxy_headers_copy(call, outgoing, ary_proxy_headers_path(ary_bytes_of(url)),
 				    &length))
-		(void)ary_fail(&err, ary_proxy_is_read(call) ? ARY_IO : ARY_UNCERTAIN,
+		(void)ary_fail(&err, ary_call_is_read(call) ? ARY_IO : ARY_UNCERTAIN,
 			       "%s: the response has status %u, but too many headers", url,
 			       outgoing->status);
 	if (outgoing->error.status == ARY_IO) {

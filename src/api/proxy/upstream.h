@@ -31,6 +31,7 @@ struct ary_upstream_request {
 	struct ary_buf target;
 	struct ary_buf fields; /* all request headers, at least one, each as `Name: value` */
 	enum ary_method method;
+	bool is_read_post; /* a POST that only reads; its body is one chunk */
 	bool has_body;
 	uint64_t body_bytes;  /* size of the request body, or ARY_LENGTH_UNKNOWN */
 	uint64_t timeout_ms;  /* how long the other shard may stay silent; a write also pings it */
@@ -71,7 +72,7 @@ struct ary_upstream_request {
 
 static inline bool ary_upstream_is_read(const struct ary_upstream_request *request)
 {
-	return request->method == ARY_GET || request->method == ARY_HEAD;
+	return request->method == ARY_GET || request->method == ARY_HEAD || request->is_read_post;
 }
 
 /* Frees the buffers of REQUEST. For the `destroy` of an upstream client. */

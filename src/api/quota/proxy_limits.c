@@ -53,7 +53,7 @@ static struct ary_bytes name_of(const struct ary_call *call)
 /* Whether the owner must know the limits of GRANT for CALL. */
 static bool must_send(const struct ary_call *call, const struct ary_grant *grant)
 {
-	if (grant == NULL ||
+	if (grant == NULL || call->is_read_post ||
 	    (call->method != ARY_PUT && call->method != ARY_POST && call->method != ARY_PATCH))
 		return false;
 	return ary_proxy_limits_cover(grant, name_of(call)) ||

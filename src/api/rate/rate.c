@@ -256,7 +256,7 @@ void ary_rate_take_response(struct ary_call *call)
 	const struct ary_response *response = &call->response;
 	uint64_t bytes = response->owned.capacity;
 
-	if (call->method != ARY_GET || response->status >= 300)
+	if ((call->method != ARY_GET && !call->is_read_post) || response->status >= 300)
 		return;
 	if (response->has_value)
 		bytes += ary_value_memory_bytes(&response->value);
@@ -264,11 +264,6 @@ void ary_rate_take_response(struct ary_call *call)
 }
 
 /* ---- Admission ---- */
-
-static bool is_read(const struct ary_call *call)
-{
-	return call->method == ARY_GET || call->method == ARY_HEAD;
-}
 
 /* Whether the read CALL is a change feed, a history query or a long poll. Only history queries need
  * the permission to write. */
@@ -281,15 +276,20 @@ static bool is_stream(const struct ary_call *call)
 	return ary_call_has(call, ARY_FIELD_PREFER) && ary_prefer_wait_ms(call) > 0;
 }
 
+/* Returns the largest size that the body of CALL may have. */
+static uint64_t body_bytes(const struct ary_call *call)
+{
+	return call->request.has_length ? call->request.length : call->body_bytes_max;
+}
+
 /* Returns the memory that the write CALL may hold while its client is slow: one chunk of its body,
  * and for a PATCH the new value in the response. */
 static uint64_t write_bytes(struct ary_api *api, const struct ary_call *call)
 {
-	const struct ary_request *request = &call->request;
 	struct ary_store *store = ary_api_store(api);
-	uint64_t bytes = request->has_length ? request->length : call->body_bytes_max;
+	uint64_t bytes = body_bytes(call);
 
-	if (!request->has_body)
+	if (!call->request.has_body)
 		return 0;
 	bytes = ary_min_u64(bytes, ARY_CHUNK_PARTS * ary_upload_part_bytes(store));
 	return call->method == ARY_PATCH ? bytes + ary_update_expected_bytes(store, call->key)
@@ -351,13 +351,16 @@ enum ary_step ary_rate_admit(struct ary_api *api, struct ary_call *call)
 
 	if (call->action->permission == ARY_PERMISSION_NONE || !call->route->needs_store)
 		return step;
-	is_write = !is_read(call) && call->action->permission == ARY_PERMISSION_WRITE;
+	is_write = !ary_call_is_read(call) && call->action->permission == ARY_PERMISSION_WRITE;
 	if (grant != NULL && (grant->is_user || (is_write && grant->writes_per_second > 0)))
 		step = enter(api, call, grant);
 	if (step == ARY_STEP_GO_ON && is_write && ary_call_has(call, ARY_FIELD_ARYAVARTH_RATE))
 		step = adopt_rate(api, call);
 	if (step != ARY_STEP_GO_ON || call->usage.subject == NULL)
 		return step;
+	/* The body of a read is held whole. */
+	if (call->is_read_post)
+		return ary_rate_take_bytes(call, body_bytes(call));
 	if (!is_write)
 		return is_stream(call) ? ary_rate_take_stream(call, false) : step;
 	call->usage.owner_rate = rate_of(call);

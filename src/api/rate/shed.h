@@ -53,8 +53,7 @@ void ary_shed_end_iteration(struct ary_api *api, struct ary_shed_queue *queue);
 /* Whether CALL may be shed. The functions below are only for such calls. */
 static inline bool ary_shed_applies(const struct ary_call *call)
 {
-	return (call->method == ARY_GET || call->method == ARY_HEAD) && call->route->sheds_reads &&
-	       call->queue != NULL;
+	return ary_call_is_read(call) && call->route->sheds_reads && call->queue != NULL;
 }
 
 /* Call this on the event loop, before it works for CALL. Returns GO_ON or RESPOND. */

@@ -65,7 +65,7 @@ enum ary_step ary_throttle_check(struct ary_api *api, struct ary_call *call, uin
 enum ary_step ary_throttle_tarpit(struct ary_api *api, struct ary_call *call, enum ary_step step)
 {
 	bool is_plain_read = step == ARY_STEP_GO_ON && !call->usage.is_stream &&
-			     (call->method == ARY_GET || call->method == ARY_HEAD);
+			     ary_call_is_read(call);
 
 	if (is_plain_read || call->usage.is_excess || call->await_key == NULL ||
 	    !ary_rate_is_ignored(call))

@@ -78,6 +78,17 @@ static size_t read_body(char *out, size_t size, size_t count, void *context)
 	return copied;
 }
 
+/* Lets libcurl send the body of a read again, after a keep-alive connection has turned out dead. */
+static int rewind_body(void *context, curl_off_t offset, int origin)
+{
+	struct ary_upstream_transfer *transfer = transfer_of(context);
+
+	if (!transfer->request.is_read_post || offset != 0 || origin != SEEK_SET)
+		return CURL_SEEKFUNC_CANTSEEK;
+	transfer->chunk = transfer->request.chunk;
+	return CURL_SEEKFUNC_OK;
+}
+
 /* Whether another server than the shard has replied, as when it has got the shard's IP address. */
 static bool is_misdirected(const struct ary_upstream_request *request)
 {
@@ -231,12 +242,14 @@ static void set_common_options(struct ary_upstream_handle *handle)
 	curl_easy_setopt(curl, CURLOPT_UPLOAD_BUFFERSIZE,
 			 (long)ary_buffers_fit(UPLOAD_BUFFER_BYTES));
 	curl_easy_setopt(curl, CURLOPT_READFUNCTION, read_body);
+	curl_easy_setopt(curl, CURLOPT_SEEKFUNCTION, rewind_body);
 	curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, write_header);
 	curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, write_body);
 	curl_easy_setopt(curl, CURLOPT_PREREQFUNCTION, count_sending);
 	curl_easy_setopt(curl, CURLOPT_RESOLVER_START_FUNCTION, begin_lookup);
 	curl_easy_setopt(curl, CURLOPT_RESOLVER_START_DATA, handle);
 	curl_easy_setopt(curl, CURLOPT_READDATA, handle);
+	curl_easy_setopt(curl, CURLOPT_SEEKDATA, handle);
 	curl_easy_setopt(curl, CURLOPT_HEADERDATA, handle);
 	curl_easy_setopt(curl, CURLOPT_WRITEDATA, handle);
 	curl_easy_setopt(curl, CURLOPT_PREREQDATA, handle);

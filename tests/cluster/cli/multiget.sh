@@ -27,8 +27,12 @@ stop KILL "$other"
 getter=$!
 "$aryavarth" run --server "$follow_url" '' -- true 2>"$work/run.err" &
 runner=$!
+curl -s -o "$work/posted" -d '["a"]' "$follow_url/multiget" &
+poster=$!
 check "a multi-get without a quorum gets 503" \
 	[ "$(curl -s -o "$work/body" -w '%{http_code}' "$both")" = 503 ]
+await_exit 0 $poster
+check "a POST is refused as a read" has posted '"status":503.*latest writes'
 await_exit 3 $getter
 await_exit 3 $runner
 check "the command suggests its own option" has get.err 'latest writes; --stale reads'

@@ -78,12 +78,12 @@ TEST(traffic_counts_only_data_requests_as_reads_writes_or_errors)
 		{"PUT", "/keys/a", 16, 0, 0, 499},  {"GET", "/keys/a", 32, 0, 0, 500},
 		{"OPTIONS", "/keys/a", 1, 0, 9, 0}, {"GET", "/readyz", 1, 0, 9, 503},
 		{"GET", "/stats", 1, 0, 9, 0},	    {"GET", "/places", 1, 0, 9, 0},
-		{"GET", "/nothing", 1, 0, 9, 0},
+		{"GET", "/nothing", 1, 0, 9, 0},    {"POST", "/multiget", 64, 0, 0, 200},
 	};
 
 	for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++)
 		count(fixture, ring, all[i]);
-	expect_total(fixture, 0, TOTAL(7, 24, 32, null, null));
+	expect_total(fixture, 0, TOTAL(71, 24, 32, null, null));
 }
 
 TEST(traffic_buckets_sum_all_threads_and_expire_after_five_minutes)

@@ -42,6 +42,9 @@ static const struct row rows[] = {
 	{"/compact",
 	 "GET, HEAD, POST, DELETE, OPTIONS",
 	 {200, 200, 405, 200, 200, 204, 405, 405, 405, 501, 501, 501}},
+	{"/multiget",
+	 "POST, OPTIONS",
+	 {405, 405, 405, 400, 405, 204, 405, 405, 405, 501, 501, 501}},
 	{"/stats", GET_ALLOW, GET_ROW},
 	{"/metrics", GET_ALLOW, GET_ROW},
 	/* The store is not replicated. */

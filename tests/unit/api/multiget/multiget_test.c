@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: GET /keys?key= answers as a list does, with the named keys in their order. It needs the
- * permission `get` for each key, also if that changes during a cold read, and does not answer for
- * keys that have moved away meanwhile. */
+/* Promise: GET /keys?key= answers as a list does, with the named keys in their order. So does
+ * POST /multiget. Both need the permission `get` for each key, also if that changes during a cold
+ * read, and do not answer for keys that have moved away meanwhile. */
 /* Tier: tsan_soak */
 #include <stdio.h>
 #include <stdlib.h>
@@ -135,6 +135,102 @@ TEST(multi_get_with_a_read_error_gets_500_that_names_the_key)
 	fault_env_set_cold(fixture->faults, true);
 	fault_env_fail(fixture->faults, (struct fault){.kind = FAULT_FILE_READ, .nth = 2});
 	API_EXPECT(fixture, {"GET", "/keys?key=p/b+c&key=p/a", 500, "\"key\":\"p/a\"", API_PLAIN});
+}
+
+/* ---- POST /multiget ---- */
+
+static void begin_post(struct api_request *request, const char *body)
+{
+	api_request_init(request, "POST", "/multiget?include=value");
+	api_request_header(request, API_TOKEN);
+	api_request_body(request, ary_bytes_of(body));
+}
+
+/* Sends REQUEST and releases it. The response must have STATUS, and TEXT in its body. */
+static void expect_response(struct api_fixture *fixture, struct api_request *request,
+			    unsigned status, const char *text)
+{
+	unsigned found = api_request_send(fixture, request);
+	struct ary_bytes body = request->call.response.body;
+
+	if (found != status || memmem(body.data, body.size, text, strlen(text)) == NULL)
+		fail_msg("%u %.*s instead of %u %s", found, (int)body.size, body.data, status,
+			 text);
+	api_request_release(request);
+}
+
+static void expect_post(struct api_fixture *fixture, const char *body, unsigned status,
+			const char *text)
+{
+	struct api_request request;
+
+	begin_post(&request, body);
+	expect_response(fixture, &request, status, text);
+}
+
+TEST(posted_keys_are_strings_or_objects_and_come_in_their_order)
+{
+	expect_post(*state,
+		    "\xef\xbb\xbf [ {\"key\" : \"p\\/b\\u0020c\"},\r\n\"none\", \"p/a\" ]\n", 200,
+		    "\"value\":\"22\"},{\"key\":\"p/a\",\"seq\":2,\"size\":1,\"value\":\"1\"}]");
+	expect_post(*state, "[{\"key_b64\":\"+/8=\"},{\"key_b64\":\"-_8\"}]", 200, "\"333\"}]");
+	expect_post(*state, "[]", 200, "{\"keys\":[],");
+}
+
+TEST(malformed_body_gets_400_that_names_the_cause)
+{
+	static const char *const rows[][2] = {
+		{"", "send a JSON array"},
+		{"key=a", "must be a JSON array"},
+		{"{\"keys\":[\"a\"]}", "must be a JSON array"},
+		{"[\"a\",]", "key number 2 must be a string"},
+		{"[\"a\",7]", "key number 2 must be a string"},
+		{"[{\"key\":\"a\",\"seq\":1}]", "only key or key_b64"},
+		{"[{\"name\":\"a\"}]", "only key or key_b64"},
+		{"[\"a\"", "must follow key number 1"},
+		{"[\"a\"][]", "something follows"},
+		{"[\"a\",\"\"]", "key number 2 is empty"},
+		{"[\"\xff\"]", "send other bytes as"},
+		{"[\"\\u0000\"]", "send other bytes as"},
+		{"[{\"key_b64\":\"a\"}]", "not valid base64"},
+	};
+
+	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
+		expect_post(*state, rows[i][0], 400, rows[i][1]);
+	expect_post(*state, "[\"x" KEY_40 "\"]", 414, "key number 1 has 41 bytes");
+	API_EXPECT(*state, {"POST", "/multiget?key=p/a", 400, "unknown-parameter", API_PLAIN},
+		   {"PUT", "/multiget", 405, "allowed: POST, OPTIONS", API_PLAIN});
+}
+
+TEST(every_posted_key_needs_the_get_permission_also_after_a_cold_read)
+{
+	static const char both[] = "[\"p/a\",{\"key_b64\":\"-_8\"}]";
+	struct api_fixture *fixture = *state;
+	struct api_request request;
+
+	api_rows_allow(fixture, "stats", "");
+	expect_post(fixture, "[]", 403, "the permission get");
+	api_rows_allow(fixture, "get", "p/");
+	API_EXPECT(fixture, {"POST", "/multiget", 401, NULL, API_PLAIN});
+	expect_post(fixture, "[\"p/a\",\"p/none\"]", 200, "\"value\":\"1\"");
+	expect_post(fixture, both, 403, "only below other prefixes");
+
+	api_rows_allow(fixture, "get", "");
+	fault_env_set_cold(fixture->faults, true);
+	expect_post(fixture, both, 200, "\"333\"");
+	begin_post(&request, both);
+	request.before_launch = narrow_token;
+	request.before_launch_context = fixture;
+	expect_response(fixture, &request, 403, "only below other prefixes");
+}
+
+TEST(post_from_a_foreign_origin_is_answered_like_a_get)
+{
+	struct api_request request;
+
+	begin_post(&request, "[\"p/a\"]");
+	api_request_header(&request, "Sec-Fetch-Site", "cross-site");
+	expect_response(*state, &request, 200, "p/a");
 }
 
 /* ---- A move that ends during the read ---- */

@@ -331,6 +331,18 @@ TEST(write_fails_over_only_if_it_had_no_effect)
 	}
 }
 
+TEST(multi_get_by_post_fails_over_with_its_body_after_a_lost_response)
+{
+	struct ary_upstream_request *outgoing = begin(ARY_POST, shard());
+
+	network.nodes[0] = (struct node){.failure = ARY_IO};
+	outgoing->is_read_post = true;
+	submit(outgoing, "[]", true);
+	assert_string_equal(network.tried, "ab");
+	assert_int_equal(outgoing->error.status, ARY_OK);
+	ary_compose_destroy(outgoing);
+}
+
 TEST(head_fails_over_although_the_error_has_no_body)
 {
 	network.nodes[0] = (struct node)PROBLEM("no-leader");

@@ -189,6 +189,9 @@ TEST(caller_over_its_rate_gets_429_for_all_writes_but_reads_and_others_pass)
 		   {"GET", "/keys/a/1?history", 200, NULL, API_TOKEN},
 		   {"GET", "/keys?prefix=a/&count", 200, "100", API_TOKEN},
 		   {"PUT", "/keys/a/1", 204, NULL, OTHER_TOKEN});
+	begin("POST", "/multiget");
+	api_request_body(&request, ary_bytes_of("[\"a/1\"]"));
+	assert_int_equal(api_request_send(fixture, &request), 200);
 	assert_int_equal(send_batch(1), 429);
 	assert_int_equal(atomic_load(&fixture->api->rate->refusals[ARY_RATE_WRITES]), 12);
 	assert_int_equal(ary_subjects_count(fixture->api->rate->subjects), 1);

@@ -32,7 +32,9 @@ static int iterate(struct api_fixture *fixture, uint64_t backlog_ms, uint64_t co
 
 	ary_shed_begin_iteration(&queue, backlog_ms);
 	for (int i = 0; i < READS; i++) {
-		api_request_init(&request, "GET", "/keys");
+		api_request_init(&request, i % 2 ? "POST" : "GET", i % 2 ? "/multiget" : "/keys");
+		if (i % 2)
+			api_request_body(&request, ary_bytes_of("[]"));
 		request.call.queue = &queue;
 		served += api_request_send(fixture, &request) == 200;
 		api_request_release(&request);

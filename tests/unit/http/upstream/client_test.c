@@ -129,6 +129,7 @@ static void ask(struct scene *scene, enum ary_method method, const char *body,
 	struct ary_upstream_request *outgoing = compose(scene, method);
 
 	outgoing->has_body = body != NULL;
+	outgoing->is_read_post = body != NULL && body[0] == '[';
 	if (body != NULL)
 		outgoing->chunk = ary_bytes_of(body);
 	outgoing->body_bytes = outgoing->chunk.size;
@@ -422,7 +423,7 @@ TEST(requests_succeed_after_a_write_whose_connection_broke)
 }
 
 /* libcurl gives up when it has retried five times with one handle. */
-TEST(get_is_retried_on_a_dead_connection_even_20_times_in_a_row)
+TEST(read_is_retried_on_a_dead_connection_even_20_times_in_a_row)
 {
 	struct scene scene;
 
@@ -431,6 +432,9 @@ TEST(get_is_retried_on_a_dead_connection_even_20_times_in_a_row)
 	scene.closes_reused = true;
 	for (int i = 0; i < 20; i++)
 		ask(&scene, ARY_GET, NULL, ARY_OK);
+	for (int i = 0; i < 20; i++)
+		ask(&scene, ARY_POST, "[\"k\"]", ARY_OK);
+	assert_string_equal(scene.body, "[\"k\"]");
 	end(&scene);
 }
 
