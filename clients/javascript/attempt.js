@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: MIT
 // One request to one node. It ends at its deadline, at the caller's signal, or if the node freezes.
-import {now} from './clock.js'
+import {instant, now} from './clock.js'
 import {DecodeError} from './errors.js'
+import {verdictOf} from './runtime.js'
 import {concat} from './values.js'
 
 /**
@@ -29,23 +30,11 @@ const IDLE_SILENCE = 5
 /** @param {Request} request */
 export const isWrite = request => !!request.method && !request.isRead
 
-/**
- * Whether ERROR of fetch proves that no server has got the request.
- * @param {any} error
- * @returns {boolean}
- */
-function isUnsent(error) {
-  if (error?.errors?.length) return error.errors.every(isUnsent)
-  return /^(connect|getaddrinfo)$/.test(error?.syscall) ||
-    /ECONNREFUSED|ENOTFOUND|CONNECT_TIMEOUT|CERT|^UNABLE_TO_|WRONG_VERSION/.test(error?.code) ||
-    /before secure TLS|^bad port|^unexpected redirect/.test(error?.message)
-}
-
 export class Attempt {
-  sentAt = now()
-  sentAtWallMs = Date.now()
-  mayHaveArrived = true
-  #progressAt = this.sentAt
+  sentAt = instant()
+  /** @type {import('./runtime.js').Verdict} what is known after a failure */
+  verdict = 'broken'
+  #progressAt = this.sentAt.monotonic
   #controller = new AbortController()
   /** @type {ReadableStreamDefaultReader<Uint8Array> | undefined} */
   #reader
@@ -87,8 +76,9 @@ export class Attempt {
       headers: this.#request.headers,
       body: upload?.stream() ?? body,
       signal: this.#controller.signal
-    })
-    this.#progressAt = this.#node.heardAt = now()
+    }, isWrite(this.#request))
+    this.#node.noteReply(this.sentAt)
+    this.#progressAt = now()
     this.#reader = response.body?.getReader()
     const chunks = []
     if (!isStreamed || !response.ok)
@@ -107,9 +97,12 @@ export class Attempt {
   /** @param {any} error of fetch. It may hold the request, so only its message is kept. */
   #explain(error) {
     const cause = error?.cause ?? error
-    if (/^Z_/.test(cause?.code)) return new DecodeError('the value has a wrong Content-Encoding')
-    this.mayHaveArrived = !isUnsent(cause)
-    return this.#node.fail(String(cause?.message || cause?.code || cause))
+    this.verdict = verdictOf(cause)
+    if (this.verdict === 'undecodable')
+      return new DecodeError('the value has a wrong Content-Encoding')
+    // Bun and Deno quote the URL, whose key may be a session ID.
+    const text = String(cause?.message || cause?.code || cause)
+    return this.#node.fail(text.replaceAll(this.#request.path, ''))
   }
 
   /**

@@ -6,6 +6,15 @@ const TIMER_MAX_MS = 2 ** 31 - 1
 /** The monotonic clock. All times of the client are seconds. */
 export const now = () => performance.now() / 1000
 
+/** @typedef {{monotonic: number, wallMs: number}} Instant */
+
+/** @returns {Instant} */
+export const instant = () => ({monotonic: now(), wallMs: Date.now()})
+
+/** @param {Instant} then The monotonic clock stands still while the machine is suspended. */
+export const secondsSince = then =>
+  Math.max(now() - then.monotonic, (Date.now() - then.wallMs) / 1000)
+
 /**
  * @param {number} seconds
  * @param {AbortSignal} [signal] ends the sleep with its reason
@@ -19,7 +28,8 @@ export async function sleep(seconds, signal) {
         signal?.removeEventListener('abort', wake)
         resolve(undefined)
       }
-      const timer = setTimeout(wake, Math.min(left * 1000, TIMER_MAX_MS))
+      // The clock of workerd moves in whole milliseconds, and a shorter timer does not move it.
+      const timer = setTimeout(wake, Math.min(Math.ceil(left * 1000), TIMER_MAX_MS))
       signal?.addEventListener('abort', wake)
     })
   }

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: MIT
 // Client-side failover: chooses the node for a request, and decides whether to send it again.
 import {Attempt, SILENCE, isWrite} from './attempt.js'
-import {backoff, now, sleep} from './clock.js'
+import {backoff, now, secondsSince, sleep} from './clock.js'
 import {LockLost, Locked, OutcomeUnknown, Unavailable, errorOf, problemOf} from './errors.js'
+import {Outage, isRestarting} from './outage.js'
+import {Transport, atMostOnce, isWorkerd, readsBodyEarly} from './runtime.js'
 import {Slots} from './slots.js'
 
 /** @typedef {import('./attempt.js').Limits} Limits */
@@ -14,9 +16,11 @@ import {Slots} from './slots.js'
  * @typedef {object} Failure
  * @property {AryavarthError} error
  * @property {boolean} mayHaveActed
- * @property {boolean} isLasting another try at this node would not help
+ * @property {boolean} isLasting another try at this node would not help, unless it restarts
+ * @property {import('./runtime.js').Verdict} [verdict] if there was no response
  */
 
+const PING = {path: '/livez'}
 const PING_MS = 2000
 const OTHERS_PING_MS = 1000
 /** A call may wait for a slot for this share of its time. The rest is for the response. */
@@ -25,6 +29,8 @@ const QUEUE_SHARE = 0.8
 export class Node {
   heardAt = -Infinity
   failedAt = 0
+  /** Its last connection has failed, or it stops. So its other connections may be dead too. */
+  isSuspect = false
   /** @type {Node[]} */
   others = []
   /** @type {Promise<boolean> | undefined} shared by all requests that wait for this node */
@@ -42,30 +48,55 @@ export class Node {
     this.#fetch = fetch
   }
 
+  get #transport() {
+    return Transport.of(this.#fetch ?? fetch)
+  }
+
   /**
    * @param {string} path
-   * @param {{method?: string, headers?: object, body?: unknown, signal: AbortSignal}} request
-   * @returns {Promise<Response>}
+   * @param {import('./runtime.js').Init} request
+   * @param {boolean} [writes]
    */
-  fetch(path, {method, headers, body, signal}) {
-    // With any other `redirect` or `window`, fetch keeps a copy of the whole body.
-    // Without `cache`, the fetch of a framework may answer from its own cache.
-    /** @type {any} */
-    const init = {method, headers: {...this.#headers, ...headers}, body, signal,
-      redirect: 'error', window: null, duplex: 'half', cache: 'no-cache'}
-    return (this.#fetch ?? fetch)(this.url + path, init)
+  fetch(path, request, writes) {
+    const init = {...request, headers: {...this.#headers, ...request.headers}}
+    return this.#transport.send(this.url + path, writes ? atMostOnce(init) : init)
+  }
+
+  /** @param {import('./clock.js').Instant} sentAt of the request */
+  noteReply(sentAt) {
+    this.heardAt = now()
+    this.isSuspect = false
+    // The time of the reply proves less: a blocked event loop sees a reply late.
+    const {usedAt} = this.#transport
+    if (sentAt.monotonic >= (usedAt.get(this.url)?.monotonic ?? 0)) usedAt.set(this.url, sentAt)
+  }
+
+  /**
+   * A write has an unknown outcome if it goes to a frozen node, or into a closed connection. fetch
+   * learns of a close only while the event loop runs.
+   * @param {Request} request
+   */
+  needsPing(request) {
+    if (!isWrite(request)) return false
+    const hasOthers = this.others.length > 0
+    if (this.isSuspect || (request.upload && (hasOthers || readsBodyEarly))) return true
+    if (hasOthers && now() - this.heardAt >= SILENCE) return true
+    const usedAt = this.#transport.usedAt.get(this.url)
+    return usedAt ? secondsSince(usedAt) >= SILENCE : isWorkerd
   }
 
   /** @param {string} cause Puts this node last, and returns the error. */
   fail(cause) {
     this.failedAt = now()
     this.heardAt = -Infinity
+    this.isSuspect = true
     const secret = this.#headers.authorization?.split(' ')[1]
     return new Unavailable(`${this.url}: ${secret ? cause.replaceAll(secret, '***') : cause}`)
   }
 
   /** Whether this node misses a ping while another replies. If none does, the link is slow. */
   isFrozen() {
+    if (isWorkerd) return this.#findFrozen()
     return (this.#probe ??= this.#findFrozen().finally(() => (this.#probe = undefined)))
   }
 
@@ -81,7 +112,7 @@ export class Node {
 
   /** @param {AbortSignal} signal */
   async #ping(signal) {
-    const response = await this.fetch('/livez', {signal})
+    const response = await this.fetch(PING.path, {signal})
     this.heardAt = now()
     response.arrayBuffer().catch(() => {})
   }
@@ -99,7 +130,10 @@ async function sendOnce(node, request, limits) {
     return await attempt.send()
   } catch (error) {
     if (!(error instanceof Unavailable) || request.upload?.hasFailed) throw error
-    return {error, mayHaveActed: attempt.mayHaveArrived, isLasting: !attempt.mayHaveArrived}
+    // A ping changes nothing, so one that workerd loses may as well count as refused.
+    const verdict = request === PING && attempt.verdict === 'opaque' ? 'refused' : attempt.verdict
+    const isUnsent = verdict === 'refused' || verdict === 'rejected'
+    return {error, mayHaveActed: !isUnsent, isLasting: isUnsent, verdict}
   }
 }
 
@@ -108,23 +142,29 @@ async function sendOnce(node, request, limits) {
  * @param {Node} node
  * @param {Request} request
  * @param {Limits} limits
+ * @param {Outage} outage
  * @returns {Promise<Reply | Failure>}
  */
-async function tryNode(node, request, limits) {
-  // A write to a node that is frozen already would have an unknown outcome.
-  const isSilent = isWrite(request) && now() - node.heardAt >= SILENCE
-  if (node.others.length > 0 && (isSilent || request.upload)) {
-    const ping = await sendOnce(node, {path: '/livez'}, limits)
+async function tryNode(node, request, limits, outage) {
+  if (node.needsPing(request)) {
+    const ping = await sendOnce(node, PING, limits)
     if ('error' in ping) return {...ping, mayHaveActed: false}
   }
   const reply = await sendOnce(node, request, limits)
-  if ('error' in reply || reply.status < 300) return reply
+  if ('error' in reply) {
+    // Without the ping, a call would try a closed port until its deadline.
+    const ping = reply.verdict === 'opaque' && await sendOnce(node, PING, limits)
+    return ping && 'error' in ping ? {...ping, mayHaveActed: true} : reply
+  }
+  if (reply.status !== 503 || !isRestarting(problemOf(reply))) outage.end()
+  if (reply.status < 300) return reply
   if (request.mayBeMissing && problemOf(reply).problem === 'key-not-found') return reply
   const {status} = reply
   const error = errorOf(node.url, reply)
   if (status === 429) return {error, mayHaveActed: false, isLasting: false}
   if (status < 500) throw error
   node.failedAt = now()
+  node.isSuspect = error.problem === 'shutting-down'
   // A gateway also sends 503 if it has lost the server's response.
   const isRefusal = [503, 507].includes(status) && error.details && !('deleted' in error.details)
   const isLasting = !(error instanceof Unavailable) && error.problem !== 'outcome-unknown'
@@ -139,14 +179,18 @@ class Retries {
   #unknown
   /** No attempt begins after this time. */
   #end
+  #backoffs = 0
   #request
   #limits
+  #outage
 
   /**
    * @param {Request} request
    * @param {Limits & {idempotent?: boolean}} limits
+   * @param {Outage} outage
    */
-  constructor(request, limits) {
+  constructor(request, limits, outage) {
+    this.#outage = outage
     this.#request = request
     this.#limits = limits
     this.#end = limits.deadline
@@ -160,7 +204,7 @@ class Retries {
     this.#failures = []
     for (const node of nodes) {
       const start = now()
-      const result = await tryNode(node, this.#request, this.#limits).catch(error => {
+      const result = await tryNode(node, this.#request, this.#limits, this.#outage).catch(error => {
         // A refusal says nothing about an earlier attempt, which may even be its cause.
         const isAboutLock = error instanceof Locked || error instanceof LockLost
         throw this.#unknown && !isAboutLock && !signal?.aborted ? this.#unknown : error
@@ -178,13 +222,23 @@ class Retries {
     }
   }
 
-  /** @param {number} round Returns the seconds until the next one, or throws if there is none. */
-  pause(round) {
-    const pauses = this.#failures.filter(failure => !failure.isLasting)
-      .map(failure => failure.error.retryAfter || backoff(round))
-    const pause = Math.max(...pauses)
-    if (pauses.length === 0 || now() + pause >= this.#end) throw this.error()
-    return pause
+  /** Waits for the next round, or throws if there is none. */
+  async pause() {
+    const {signal} = this.#limits
+    const outage = this.#outage
+    const passing = this.#failures.filter(failure => !failure.isLasting)
+    if (passing.length === 0) {
+      const isDown = this.#failures.some(failure => failure.verdict === 'refused') &&
+        !this.#failures.some(failure => failure.error.status)
+      if (isDown && await outage.wait(this.#end, signal)) return
+      throw this.error()
+    }
+    const usual = backoff(this.#backoffs++)
+    // Most restarts take much less time than their Retry-After.
+    const pause = Math.max(...passing.map(({error}) =>
+      outage.hasHadAnswer && isRestarting(error) ? usual : error.retryAfter || usual))
+    if (now() + pause >= this.#end) throw this.error()
+    await sleep(pause, signal)
   }
 
   /** The most telling error, with the messages of all. */
@@ -202,6 +256,7 @@ export class Failover {
   lockSlots = new Map()
   #nodes
   #slots = new Slots()
+  #outage = new Outage()
 
   /**
    * @param {Address[]} addresses
@@ -224,9 +279,9 @@ export class Failover {
    */
   async send(request, {timeout = this.timeout, signal, idempotent}) {
     const deadline = now() + timeout
-    const retries = new Retries(request, {deadline, timeout, signal, idempotent})
+    const retries = new Retries(request, {deadline, timeout, signal, idempotent}, this.#outage)
     const slots = request.isUrgent || request.idle || request.upload ? undefined : this.#slots
-    for (let round = 0; ; round++) {
+    for (;;) {
       if (slots && !await slots.acquire(QUEUE_SHARE * (deadline - now()), signal))
         throw retries.error()
       try {
@@ -236,7 +291,7 @@ export class Failover {
       } finally {
         slots?.release()
       }
-      await sleep(retries.pause(round), signal)
+      await retries.pause()
     }
   }
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // A lock with a lease. Its text has a random ID, so each of its requests may be repeated.
-import {backoff, now, sleep} from './clock.js'
+import {backoff, now, secondsSince, sleep} from './clock.js'
 import {AryavarthError, LockLost, Locked, OutcomeUnknown, isTransient} from './errors.js'
 import {pathOf} from './keys.js'
 import {checkOptions, headersOf, jsonOf, seqOf, ttlOf} from './messages.js'
@@ -22,8 +22,8 @@ export class Lock {
   #id = newId()
   #ended = new AbortController()
   signal = this.#ended.signal
-  /** The last confirmed acquisition or renewal. The lease began after it was sent. */
-  #confirmed = {sentAt: -Infinity, sentAtWallMs: 0}
+  /** When the last confirmed acquisition or renewal was sent. The lease began no earlier. */
+  #confirmedAt = {monotonic: -Infinity, wallMs: 0}
   #mayBeOurs = false
   #failover
   #key
@@ -89,9 +89,7 @@ export class Lock {
   }
 
   #timeLeft() {
-    const {sentAt, sentAtWallMs} = this.#confirmed
-    // The monotonic clock stands still while the machine is suspended.
-    return SAFE_SHARE * this.#ttl - Math.max(now() - sentAt, (Date.now() - sentAtWallMs) / 1000)
+    return SAFE_SHARE * this.#ttl - secondsSince(this.#confirmedAt)
   }
 
   /** @param {string} cause */
@@ -130,7 +128,7 @@ export class Lock {
       try {
         const reply = await this.#put(false, options)
         this.#mayBeOurs = true
-        this.#confirmed = reply.attempt
+        this.#confirmedAt = reply.attempt.sentAt
         this.fencingToken = jsonOf(reply, 'seq').seq
         return
       } catch (error) {
@@ -179,13 +177,13 @@ export class Lock {
   async #keepRenewing() {
     const {signal} = this
     for (let failures = 0; ;) {
-      await sleep(this.#confirmed.sentAt + this.#interval - now(), signal)
+      await sleep(this.#confirmedAt.monotonic + this.#interval - now(), signal)
       if (!this.held) return
       try {
         // The timeout leaves time for another try, on another connection.
         const reply = await this.#put(true, {timeout: this.#ttl / 3, signal})
         jsonOf(reply, 'seq')
-        if (this.held) this.#confirmed = reply.attempt
+        if (this.held) this.#confirmedAt = reply.attempt.sentAt
         failures = 0
       } catch (error) {
         if (error instanceof Locked || error instanceof LockLost) this.#lose(error.message)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // A semaphore for requests. Without it, one Promise.all takes all of a server's connections.
 import {now, sleep} from './clock.js'
+import {isWorkerd} from './runtime.js'
 
 const SLOTS = 64
 
@@ -13,7 +14,8 @@ export class Slots {
   #queue = this.#waiting.values()
 
   constructor(count = SLOTS) {
-    this.#count = this.#free = count
+    // workerd lets no request wake another, and cancels a request without its `finally`.
+    this.#count = this.#free = isWorkerd ? Infinity : count
   }
 
   get isUnused() {

@@ -31,6 +31,7 @@ class Address:
     proxy: httpx.Proxy | None = field(repr=False)
     heard_at: float = -math.inf
     failed_at: float = -math.inf
+    is_suspect: bool = False  # its last connection has failed, or it stops
 
 
 def _is_exempt(host: str, pattern: str) -> bool:

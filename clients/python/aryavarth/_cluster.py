@@ -3,14 +3,16 @@
 import math
 import os
 import re
+import time
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
 from typing import NoReturn
 from weakref import WeakValueDictionary
 
 from ._addresses import Address, Ca, Servers, parse_addresses, tls_context
-from ._connection import Connection, is_network_error
+from ._connection import Connection, is_network_error, is_tls_refusal
 from ._errors import AryavarthError, Unavailable, is_temporary, outcome_unknown
+from ._outage import RESTART_SECONDS, Outage, is_restarting
 from ._protocol import Reply, Request, seconds
 from ._runtime import Job, Runtime, T, now, sleep
 
@@ -19,7 +21,6 @@ IDLE_SILENCE_SECONDS = 5.0  # the same for a watch or a long poll
 PING_SECONDS = 2.0
 OTHER_PING_SECONDS = 1.0
 POLL_SECONDS = 0.05
-RESTART_SECONDS = 3.0  # calls wait for so long after the start of an outage
 PAUSE_SECONDS_MIN, PAUSE_SECONDS_MAX = 0.05, 1.0
 IDLE_CONNECTIONS_MAX = 64  # for each address
 QUEUE_SHARE = 0.8  # of a call's time, for the wait for a slot; the rest is for the response
@@ -29,20 +30,23 @@ PING = Request("GET", "/livez")
 class Retries:
     """The failures of one request. Its methods raise when the request must end."""
 
-    def __init__(self, request: Request, deadline: float) -> None:
+    def __init__(self, cluster: "Cluster", request: Request, deadline: float) -> None:
         self.request = request
         self.end = deadline  # no attempt begins later
         self.unknown: AryavarthError | None = None  # of an attempt that may have taken effect
+        self._cluster = cluster
         self._latest: dict[Address, AryavarthError] = {}
-        self._is_temporary = False
+        self._is_temporary = False  # a failure of this round may pass
+        self._was_refused = False  # an address has taken no connection in this round
         self._pause = PAUSE_SECONDS_MIN
 
     def note(self, address: Address, error: AryavarthError, was_sent: bool,
-             was_connected: bool) -> None:
+             was_connected: bool, is_rejected: bool = False) -> None:
         status = error.status
         is_node_failure = status is None or status >= 500
         if is_node_failure:
             address.failed_at = now()
+            address.is_suspect = status is None or error.problem == "shutting-down"
         # A gateway's 503 proves nothing: some send it when they lose the connection.
         stored_nothing = not is_node_failure or (status in (503, 507) and bool(error.problem))
         is_partial = "deleted" in (error.details or {}) and is_node_failure
@@ -53,16 +57,27 @@ class Retries:
                 or not (is_node_failure or status == 429)):
             self.fail(error)
         self._latest[address] = error
-        self._is_temporary |= was_connected and is_temporary(error)
+        self._was_refused |= not was_connected and not is_rejected
+        if self._cluster.restart_seconds or not is_restarting(error):
+            self._is_temporary |= was_connected and is_temporary(error)
 
-    def pause(self) -> float:
-        """Returns the seconds until the next round of all addresses."""
-        pause = max([self._pause, *(error.retry_after or 0 for error in self._latest.values())])
-        if not self._is_temporary or now() + pause >= self.end:
+    async def pause(self) -> None:
+        """Waits for the next round of all addresses."""
+        cluster, errors = self._cluster, self._latest.values()
+        if self._is_temporary:
+            # Most restarts take much less time than their Retry-After.
+            pause = max([self._pause, *(
+                error.retry_after or 0 for error in errors
+                if not (cluster.outage.has_had_answer and is_restarting(error)))])
+            if now() + pause >= self.end:
+                self.fail()
+            self._pause = min(2 * self._pause, PAUSE_SECONDS_MAX)
+            await sleep(cluster.runtime, pause)
+        elif not (self._was_refused and not any(error.status for error in errors)
+                  and await cluster.outage.wait(cluster.runtime, cluster.restart_seconds,
+                                                self.end)):
             self.fail()
-        self._is_temporary = False
-        self._pause = min(2 * self._pause, PAUSE_SECONDS_MAX)
-        return pause
+        self._is_temporary = self._was_refused = False
 
     def fail(self, error: AryavarthError | None = None) -> NoReturn:
         if self.unknown:
@@ -81,7 +96,8 @@ class Cluster:
         self.runtime = runtime
         self.addresses = parse_addresses(servers, token)
         self.is_closed = False
-        self.restart_seconds = RESTART_SECONDS
+        self.outage = Outage()
+        self.restart_seconds = RESTART_SECONDS  # 0: no call waits for a restart
         self._timeout = None if timeout is None else seconds("timeout", timeout)
         self._ca = ca or os.getenv("ARYAVARTH_TLS_CA")
         self._connection_class = connection_class
@@ -100,11 +116,15 @@ class Cluster:
             if connection := reference():
                 connection.close()
 
-    def _take(self, address: Address) -> Connection:
+    def _take(self, address: Address, is_for_write: bool = False) -> Connection:
+        """httpx sees a close that has arrived. But after a silence, the close may be on its way,
+        or lost while this process was suspended. So a write then gets a new connection."""
         with suppress(IndexError):
             while (connection := self._idle[address].pop()).owner != self.runtime.owner():
                 connection.close()
-            return connection
+            if not is_for_write or abs(time.time() - connection.used_at) < SILENCE_SECONDS:
+                return connection
+            connection.close()
         connection = self._connection_class(self.runtime, address, tls_context(address, self._ca))
         self._connections[id(connection)] = connection
         if self.is_closed:
@@ -126,7 +146,7 @@ class Cluster:
 
     async def open(self, request: Request, deadline: float) -> tuple[Reply, Connection]:
         """The caller must keep or close the connection."""
-        retries = Retries(request, deadline)
+        retries = Retries(self, request, deadline)
         is_exempt = request.is_urgent or request.is_idle or not isinstance(request.body, bytes)
         slots = None if is_exempt else self.runtime.slots()
         while True:
@@ -138,7 +158,7 @@ class Cluster:
             finally:
                 if slots:
                     slots.release()
-            await sleep(self.runtime, retries.pause())
+            await retries.pause()
 
     async def _try_each(self, retries: Retries, deadline: float) -> tuple[Reply, Connection] | None:
         request = retries.request
@@ -147,7 +167,7 @@ class Cluster:
                 retries.fail(Unavailable("the client is closed"))
             if now() >= retries.end:
                 retries.fail()
-            connection = self._take(address)
+            connection = self._take(address, is_for_write=not request.is_read)
             is_pinging = self._needs_ping(address, request)
             try:
                 if is_pinging:
@@ -157,9 +177,11 @@ class Cluster:
                 reply = await self._attempt(connection, request, deadline)
             except Unavailable as failure:
                 retries.note(address, failure, connection.has_sent and not is_pinging,
-                             connection.has_sent)
+                             connection.has_sent, connection.is_rejected)
                 continue
             error = None if reply.ok or reply.status in request.expected else reply.error()
+            if error is None or not is_restarting(error):
+                self.outage.end()
             if error is None or error.problem in request.expected:
                 reply.is_repeated = retries.unknown is not None
                 return reply, connection
@@ -173,10 +195,10 @@ class Cluster:
         return None
 
     def _needs_ping(self, address: Address, request: Request) -> bool:
-        """A write to a node that has frozen earlier would have an unknown outcome."""
+        """A write to a node that has frozen or stopped earlier would have an unknown outcome."""
         is_doubtful = address.heard_at < max(address.failed_at, now() - SILENCE_SECONDS)
-        return not isinstance(request.body, bytes) or (
-            not request.is_read and len(self.addresses) > 1 and is_doubtful)
+        return not isinstance(request.body, bytes) or (not request.is_read and (
+            address.is_suspect or (len(self.addresses) > 1 and is_doubtful)))
 
     async def _attempt(self, connection: Connection, request: Request, deadline: float) -> Reply:
         limit = max(request.stall, deadline - now(), POLL_SECONDS)
@@ -208,6 +230,7 @@ class Cluster:
             connection.close()
             if not is_network_error(error):
                 raise
+            connection.is_rejected = is_tls_refusal(error)
             # httpx quotes a malformed response, which may echo the token.
             reason = re.split(r":? (bytearray\(|b['\"])", str(error))[0] or type(error).__name__
         # Without a context, because httpx's errors may refer to the request, with its token.

@@ -7,6 +7,7 @@ import inspect
 import math
 import socket
 import ssl
+import time
 from abc import ABC, abstractmethod
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
 from contextlib import suppress
@@ -33,6 +34,13 @@ def is_network_error(error: BaseException) -> bool:
             or type(error).__module__.startswith("anyio"))
 
 
+def is_tls_refusal(error: BaseException | None) -> bool:
+    """A certificate or a protocol was refused. A connection that just ends does not count."""
+    while error and not isinstance(error, ssl.SSLError):
+        error = error.__cause__ or error.__context__
+    return type(error) in (ssl.SSLError, ssl.SSLCertVerificationError) and "EOF" not in str(error)
+
+
 class _Refused(Exception):
     """Ends an upload, with the server's early reply."""
 
@@ -45,6 +53,8 @@ class Connection(ABC):
         self.has_sent = False  # the server may have got the current request
         self.progress_at = -math.inf  # of the current upload or response
         self.is_closed = False
+        self.is_rejected = False  # by TLS, so another try would end alike
+        self.used_at = time.time()  # the wall clock also counts the pause of a virtual machine
         self._has_replied = False  # on the current socket
         self._job: Job[Any] | None = None
         self._stream: Any = None  # httpcore's network stream
@@ -81,7 +91,7 @@ class Connection(ABC):
 
     async def exchange(self, request: Request, seconds: float) -> Reply:
         """Leaves the body of a successful download to `read`. SECONDS limits each single wait."""
-        sent_at = now()
+        sent_at, self.used_at = now(), time.time()
         if not isinstance(request.body, bytes):
             request = replace(request, body=self._until_refused(request.body, seconds))
         try:
@@ -90,6 +100,7 @@ class Connection(ABC):
             reply: Reply = refusal.args[0]
             return reply
         self._has_replied = True
+        self.address.is_suspect = False
         reply = Reply(self.address.base, response.status_code, dict(response.headers.items()),
                       sent_at=sent_at)
         self.progress_at = self.address.heard_at = now()

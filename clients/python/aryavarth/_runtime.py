@@ -16,6 +16,7 @@ from typing import Any, Generic, Protocol, TypeVar
 from weakref import WeakValueDictionary
 
 T = TypeVar("T")
+Inbox = queue.SimpleQueue[Callable[[], Awaitable[None]]]
 IDLE_THREAD_SECONDS = 1
 SLOTS = 64
 
@@ -122,31 +123,34 @@ class _ThreadFlag:
 class Threads:
     """An unbounded pool of daemon threads. ThreadPoolExecutor would hang after a fork, and a hung
     name lookup in it would delay the exit."""
-    _idle: list["queue.SimpleQueue[Callable[[], Awaitable[None]]]"] = []
-    if hasattr(os, "register_at_fork"):
-        os.register_at_fork(after_in_child=_idle.clear)
+    # By process, as a child has none of its parent's threads. A hook of os.register_at_fork would
+    # not do: uWSGI forks without running the hooks.
+    _idle: dict[int, list[Inbox]] = {}
 
     def flag(self) -> Flag:
         return _ThreadFlag()
 
     def start(self, work: Callable[[], Awaitable[None]]) -> Callable[[], object]:
+        if (idle := self._idle.get(os.getpid())) is None:
+            self._idle.clear()  # a descendant may get the ID of a process that has ended
+            idle = self._idle[os.getpid()] = []
         try:
-            inbox = self._idle.pop()
+            inbox = idle.pop()
         except IndexError:
             inbox = queue.SimpleQueue()
-            threading.Thread(target=self._serve, args=[inbox], name="aryavarth",
+            threading.Thread(target=self._serve, args=[inbox, idle], name="aryavarth",
                              daemon=True).start()
         inbox.put(work)
         return lambda: None
 
-    def _serve(self, inbox: "queue.SimpleQueue[Callable[[], Awaitable[None]]]") -> None:
+    def _serve(self, inbox: Inbox, idle: list[Inbox]) -> None:
         while True:
             try:
                 finish(inbox.get(timeout=IDLE_THREAD_SECONDS)())
-                self._idle.append(inbox)
+                idle.append(inbox)
             except queue.Empty:
                 with suppress(ValueError):  # a caller has just taken this thread
-                    self._idle.remove(inbox)
+                    idle.remove(inbox)
                     return
 
     def owner(self) -> object:
