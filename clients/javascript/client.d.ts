@@ -13,6 +13,11 @@ export interface ConnectOptions {
   timeout?: number
   /** Replaces the global `fetch`, for example to trust a private CA. */
   fetch?: Fetch
+  /**
+   * The type of a counter that `incr` creates. With 'json', it reads as a number. With 'text', the
+   * default, it reads as a string. A server up to 0.5.0 always creates text.
+   */
+  counters?: 'text' | 'json'
 }
 
 export type Fetch = (url: string, init: any) => Promise<any>
@@ -30,6 +35,10 @@ export interface ReadOptions extends CallOptions {
   /**
    * Decodes values like this, whatever their stored type. Without it, a value that does not parse
    * as its type says comes as bytes, so it stops no list or watch.
+   *
+   * Lists and watches also bound the decoding. A value that inflates beyond 64 MiB comes as its
+   * stored bytes. JSON comes as bytes if it has over 4 million opening brackets and braces, or an
+   * integer of over 100,000 digits. With 'text' or 'json', such a value is a DecodeError.
    */
   as?: Format
 }
@@ -107,6 +116,7 @@ export interface Entry<T = any> {
   /** The revision. */
   seq: number
   type: string
+  /** Only a watch shows an expiry after the year 9999, and only if a Date can hold it. */
   expires: Date | undefined
   meta: Record<string, string>
 }
@@ -120,6 +130,8 @@ export interface Version {
   event: 'set' | 'delete' | 'expire'
   seq: number
   time: Date
+  /** The writer, such as a token's name. */
+  by?: string
 }
 
 export interface Lock {
@@ -141,7 +153,10 @@ export interface Client {
   get<T = any>(key: string, options?: GetOptions): Promise<T | undefined>
   /** The value with its revision and metadata. */
   entry<T = any>(key: string, options?: GetOptions): Promise<Entry<T> | undefined>
-  /** A multi-get: a snapshot of keys of one shard, in the order of `keys`. */
+  /**
+   * A multi-get: a snapshot of up to 1,000 different keys of one shard, in the order of `keys`.
+   * With a server up to 0.5.0, the keys must fit into a URL.
+   */
   getMany<T = any>(keys: string[], options?: ReadOptions): Promise<(Entry<T> | undefined)[]>
   /** A value of any size. Read the stream to its end, or cancel it. */
   getStream(key: string, options?: CallOptions): Promise<ReadableStream<Uint8Array> | undefined>
@@ -165,7 +180,10 @@ export interface Client {
    * an empty prefix.
    */
   deletePrefix(prefix: string, options?: RepeatOptions): Promise<number>
-  /** Adds to a counter, and returns the sum. That is a BigInt only beyond 2^53. */
+  /**
+   * Adds to a counter, and returns the sum. That is a BigInt only beyond 2^53. Beyond `min` or
+   * `max`, the error has the problem 'out-of-range', and `expires`.
+   */
   incr(key: string, by?: number | bigint, options?: IncrOptions): Promise<number | bigint>
   /** A JSON merge patch of an existing key. Returns the new value. */
   patch<T = any>(
@@ -175,7 +193,10 @@ export interface Client {
   expire(key: string, ttl: Ttl, options?: RepeatOptions): Promise<boolean>
   /** Applies all operations or none. Returns their revisions, or null where nothing changed. */
   transaction(operations: Operation[], options?: CallOptions): Promise<(number | null)[]>
-  /** A compare-and-swap loop, so `change` may run several times. Keeps expiry and metadata. */
+  /**
+   * A compare-and-swap loop, so `change` may run several times. Keeps expiry and metadata. An
+   * expiry after the year 9999, or in over 100 years for a large value, becomes none.
+   */
   update<T = any>(
     key: string,
     change: (value: T | undefined) => T | Promise<T>,
@@ -212,6 +233,8 @@ export class AryavarthError extends Error {
   /** The body of the response. */
   details: Record<string, any> | undefined
   retryAfter: number | undefined
+  /** The expiry of a counter whose increment is 'out-of-range': a rate limit's window ends. */
+  expires: Date | undefined
 }
 
 /** The value does not fit the option `as`. */
@@ -234,5 +257,8 @@ export class RateLimited extends AryavarthError {}
 export class StorageFull extends AryavarthError {}
 /** A key, a value or a multi-get is too large. */
 export class TooLarge extends AryavarthError {}
-/** No node could serve the call. Nothing was changed. */
+/**
+ * No node could serve the call. Nothing was changed. A client that has had an answer before waits
+ * for a restart first: within the call's deadline, and for the first 3 seconds of an outage.
+ */
 export class Unavailable extends AryavarthError {}

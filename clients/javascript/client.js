@@ -4,12 +4,14 @@ import {parseAddresses} from './addresses.js'
 import {backoff, now, sleep} from './clock.js'
 import {PreconditionFailed, TooLarge, Unavailable} from './errors.js'
 import {Failover} from './failover.js'
-import {checkKey, checkPrefix, keyOf, pathOf, queryOf} from './keys.js'
+import {checkPrefix, keyOf, pathOf, queryOf} from './keys.js'
 import {Lock} from './lock.js'
 import {
   EVENTS, changeOf, checkOptions, entryOfItem, entryOfReply, hasExisted, headersOf, jsonOf, seqOf,
   ttlOf
 } from './messages.js'
+import {multiGet} from './multiget.js'
+import {readOmitted} from './omitted.js'
 import {Upload} from './upload.js'
 import {BYTES_TYPE, bytesOf, decode, encode, formatOf, stringify} from './values.js'
 import {watch} from './watch.js'
@@ -27,17 +29,19 @@ const READ = ['as', ...CALL]
 const GET = ['at', ...READ]
 const WRITE = ['ttl', 'meta', 'type', ...CALL]
 const PAGE_KEYS = 1000
+/** The server takes a TTL of up to 100 years. */
+const TTL_MAX = 100 * 365.25 * 24 * 3600
 
 /**
  * @param {import('./client.js').ConnectOptions} [options]
  * @returns {Calls}
  */
 export function connect(options = {}) {
-  checkOptions(options, ['servers', 'token', 'timeout', 'fetch'])
+  checkOptions(options, ['servers', 'token', 'timeout', 'fetch', 'counters'])
   const env = /** @type {any} */ (globalThis).process?.env ?? {}
   const {servers = env.ARYAVARTH_SERVER || '8080', token = env.ARYAVARTH_TOKEN} = options
   const addresses = parseAddresses(servers, token)
-  return new Client(new Failover(addresses, options.timeout, options.fetch))
+  return new Client(new Failover(addresses, options.timeout, options.fetch), options.counters)
 }
 
 /** @param {unknown} amount A number beyond 2^53 may have been rounded already. */
@@ -48,10 +52,15 @@ function checkInteger(amount) {
 
 class Client {
   #failover
+  #counters
 
-  /** @param {Failover} failover */
-  constructor(failover) {
+  /**
+   * @param {Failover} failover
+   * @param {'text' | 'json'} [counters]
+   */
+  constructor(failover, counters) {
     this.#failover = failover
+    this.#counters = counters
   }
 
   /** @type {Calls['get']} */
@@ -70,14 +79,13 @@ class Client {
   async getMany(keys, options = {}) {
     checkOptions(options, READ)
     if (keys.length === 0) return []
-    const path = '/keys' + queryOf({key: keys.map(checkKey), include: 'meta,value'})
     const entries = new Map()
-    for (const item of jsonOf(await this.#failover.send({path}, options), 'keys').keys) {
+    for (const item of await multiGet(this.#failover, keys, options)) {
       const key = keyOf(item)
       const bytes = bytesOf(item)
       if (!bytes)
         throw new TooLarge('a multi-get omits values over 1 MiB; use get', {details: {key}})
-      entries.set(key, await entryOfItem(item, bytes, options.as))
+      entries.set(key, await entryOfItem(item, bytes, options.as, false))
     }
     return keys.map(key => entries.get(key))
   }
@@ -152,7 +160,8 @@ class Client {
     const {min, max} = options
     for (const amount of [by, min, max]) checkInteger(amount)
     const path = pathOf(key, {incr: by, min, max, ttl: ttlOf(options.ttl)})
-    return this.#modify({method: 'POST', path}, options)
+    const headers = this.#counters === 'json' ? {prefer: 'counter=json'} : undefined
+    return this.#modify({method: 'POST', path, headers}, options)
   }
 
   /** @type {Calls['patch']} */
@@ -215,13 +224,11 @@ class Client {
       const page = jsonOf(await this.#failover.send({path, isLong: true}, reading), 'next')
       for (const item of page.keys) {
         const bytes = bytesOf(item)
-        if (bytes || !values) {
-          yield await entryOfItem(item, bytes, reading.as)
-        } else {
-          const reply = await this.#read(keyOf(item), reading, {isLong: true})
-          if (!reply) continue
-          yield entryOfReply(keyOf(item), reply, reading.as)
-        }
+        const entry = bytes || !values
+          ? await entryOfItem(item, bytes, reading.as)
+          : await readOmitted(this.#failover, item, reading)
+        if (!entry) continue
+        yield entry
         left--
       }
       next = page.next
@@ -241,8 +248,10 @@ class Client {
     for (let next; next !== null;) {
       const path = pathOf(key, {history: true, next})
       const page = jsonOf(await this.#failover.send({path}, options), 'next')
-      for (const {cmd, seq, modified} of page.versions)
-        yield {event: EVENTS[cmd], seq, time: new Date(modified)}
+      for (const item of page.versions) {
+        const by = keyOf(item, 'by') || undefined
+        yield {event: EVENTS[item.cmd], seq: item.seq, time: new Date(item.modified), by}
+      }
       next = page.next
     }
   }
@@ -327,7 +336,7 @@ class Client {
     return this.#commit([change], options).catch(error => {
       if (!(error instanceof TooLarge)) throw error
       const left = Math.max(1, (expires - Date.now()) / 1000)
-      return this.set(key, value, {...kept, ttl: left, ...options})
+      return this.set(key, value, {...kept, ttl: left > TTL_MAX ? 'none' : left, ...options})
     })
   }
 }

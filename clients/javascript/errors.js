@@ -11,13 +11,14 @@ function defineClasses() {
      * @param {string} message
      * @param {Problem} [from]
      */
-    constructor(message, {status, problem, details, retryAfter} = {}) {
+    constructor(message, {status, problem, details, retryAfter, expires} = {}) {
       super(message)
       this.name = new.target.name
       this.status = status
       this.problem = problem
       this.details = details
       this.retryAfter = retryAfter
+      this.expires = expires
     }
   }
   return {
@@ -89,6 +90,12 @@ export function problemOf({headers, bytes}) {
   }
 }
 
+/** @param {string | number | null | undefined} time Returns undefined unless a Date holds it. */
+export function dateOf(time) {
+  const date = new Date(time || NaN)
+  return Number.isNaN(date.getTime()) ? undefined : date
+}
+
 /** @param {string} header Retry-After, as seconds or as a date. Returns seconds. */
 function retryAfterOf(header) {
   const seconds = /^\d+$/.test(header) ? Number(header) : (Date.parse(header) - Date.now()) / 1000
@@ -103,10 +110,11 @@ export function errorOf(url, reply) {
   const {status} = reply
   const {problem, details} = problemOf(reply)
   const retryAfter = retryAfterOf(reply.headers.get('retry-after') ?? '')
+  const expires = dateOf(reply.headers.get('aryavarth-expires'))
   const title = status === 423 ? 'another client holds the lock' : details?.title
   const message = [url, `status ${status}`, title, details?.detail].filter(Boolean).join(': ')
   const Class = CLASSES[`/problems/${problem}`] ?? CLASSES[status] ?? AryavarthError
-  return new Class(message, {status, problem, details, retryAfter})
+  return new Class(message, {status, problem, details, retryAfter, expires})
 }
 
 /**

@@ -81,7 +81,7 @@ export const keyField = key =>
 
 /**
  * @param {Record<string, any>} item of a list or of the change feed
- * @param {'key' | 'prefix'} [member]
+ * @param {'key' | 'prefix' | 'by'} [member]
  * @returns {string}
  */
 export const keyOf = (item, member = 'key') =>

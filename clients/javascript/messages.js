@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Turns the options of a call into headers or a change, and a response into an entry.
-import {AryavarthError} from './errors.js'
+import {AryavarthError, dateOf} from './errors.js'
 import {keyField, keyOf} from './keys.js'
-import {BYTES_TYPE, decode, encode, valueField} from './values.js'
+import {BYTES_TYPE, decode, decodeStored, encode, valueField} from './values.js'
 
 /** @typedef {import('./attempt.js').Reply} Reply */
 /** @typedef {import('./client.js').Entry} Entry */
@@ -16,6 +16,7 @@ const DURATION = [value => typeof value === 'number' && value > 0, 'a number of 
 /** @type {Record<string, typeof DURATION>} */
 const RULES = {
   as: [value => ['text', 'json', 'bytes'].includes(value), "'text', 'json' or 'bytes'"],
+  counters: [value => ['text', 'json'].includes(value), "'text' or 'json'"],
   ifSeq: [value => Number.isSafeInteger(value) && value >= 0, 'a revision, or 0 for a missing key'],
   interval: DURATION,
   limit: [value => Math.floor(value) === value && value >= 0, 'a whole number'],
@@ -117,36 +118,31 @@ export function jsonOf(reply, member) {
  * @param {string} key
  * @param {Reply} reply to a GET of KEY
  * @param {Format} [as]
+ * @param {boolean} [isBounded] for a list
  * @returns {Entry}
  */
-export function entryOfReply(key, reply, as) {
+export function entryOfReply(key, reply, as, isBounded) {
   const type = reply.headers.get('content-type') ?? BYTES_TYPE
-  const expires = reply.headers.get('aryavarth-expires')
+  const expires = dateOf(reply.headers.get('aryavarth-expires'))
   const meta = Object.fromEntries([...reply.headers]
     .filter(([name]) => name.startsWith(META))
     .map(([name, text]) => [name.slice(META.length), text]))
   const seq = seqOf(reply)
-  const value = decode(reply.bytes, type, as)
-  return {key, value, seq, type, expires: expires ? new Date(expires) : undefined, meta}
+  const value = decode(reply.bytes, type, as, isBounded)
+  return {key, value, seq, type, expires, meta}
 }
 
 /**
  * @param {Record<string, any>} item of a list or of the change feed
  * @param {Uint8Array} [bytes] its value
  * @param {Format} [as]
+ * @param {boolean} [isBounded] false for a multi-get, whose caller has chosen each key
  * @returns {Promise<Entry>}
  */
-export async function entryOfItem(item, bytes, as) {
+export async function entryOfItem(item, bytes, as, isBounded = true) {
   const {seq, type = BYTES_TYPE, encoding, expires, meta = {}} = item
-  // fetch does the same with the response to a GET. Damaged data stays as it is.
-  const format = encoding?.toLowerCase().replace('x-gzip', 'gzip')
-  if (bytes && ['gzip', 'deflate'].includes(format)) {
-    const stored = new Blob([bytes.slice()]).stream()
-    const plain = new Response(stored.pipeThrough(new DecompressionStream(format)))
-    bytes = await plain.arrayBuffer().then(buffer => new Uint8Array(buffer), () => bytes)
-  }
-  const value = bytes && decode(bytes, type, as)
-  return {key: keyOf(item), value, seq, type, expires: expires && new Date(expires), meta}
+  const value = bytes && await decodeStored(bytes, {type, encoding}, as, isBounded)
+  return {key: keyOf(item), value, seq, type, expires: dateOf(expires), meta}
 }
 
 /** @type {Record<string, 'set' | 'delete' | 'expire'>} by the `cmd` of a change */

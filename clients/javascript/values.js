@@ -8,6 +8,15 @@ import {SURROGATE} from './keys.js'
 export const BYTES_TYPE = 'application/octet-stream'
 const utf8 = new TextDecoder('utf-8', {fatal: true, ignoreBOM: true})
 
+// Lists and watches read the values of all users, so their decoding is bounded. Beyond these
+// limits, one value would take gigabytes or minutes.
+const INFLATED_BYTES_MAX = 64 * 2 ** 20
+const JSON_BRACKETS_MAX = 2 ** 22
+const JSON_DIGITS_MAX = 100_000
+
+/** Some runtimes inflate each chunk whole, to a thousand times its size. */
+const COMPRESSED_CHUNK_BYTES = 8192
+
 /** @param {unknown} value Returns a name such as Map, also for a value of another realm. */
 const classOf = value => Object.prototype.toString.call(value).slice(8, -1)
 
@@ -34,19 +43,36 @@ export function stringify(value) {
   return text.includes(tag) ? text.replace(new RegExp(`"${tag}([^"]+)"`, 'g'), '$1') : text
 }
 
-/** @param {string} text As JSON.parse, but an integer beyond 2^53 becomes a BigInt. */
-function parse(text) {
-  const rounded = JSON.parse(text)
-  if (!/(?:^|[\s,:[-])\d{16}/.test(text)) return rounded
+/**
+ * As JSON.parse, but an integer beyond 2^53 becomes a BigInt.
+ * @param {string} text
+ * @param {number} digitsMax of such an integer
+ */
+function parse(text, digitsMax) {
+  if (!/(?:^|[\s,:[-])\d{16}/.test(text)) return JSON.parse(text)
+  JSON.parse(text) // The tags would make some wrong texts right.
   const tag = newTag()
   let isInString = false
-  const tagged = text.replace(/\\.|"|-?\d[\d.eE+-]*/g, token => {
+  let tagged = ''
+  let end = 0
+  // `replace` would hold all tokens at once.
+  for (const {0: token, index = 0} of text.matchAll(/\\.|"|-?\d[\d.eE+-]*/g)) {
     if (token === '"') isInString = !isInString
-    const isLarge = !isInString && /^-?\d+$/.test(token) && !Number.isSafeInteger(Number(token))
-    return isLarge ? `"${tag}${token}"` : token
-  })
-  return JSON.parse(tagged, (_, value) =>
+    if (isInString || !/^-?\d{16}\d*$/.test(token) || Number.isSafeInteger(Number(token))) continue
+    if (token.length > digitsMax) throw new RangeError('the integer is too long')
+    tagged += `${text.slice(end, index)}"${tag}${token}"`
+    end = index + token.length
+  }
+  return JSON.parse(tagged + text.slice(end), (_, value) =>
     typeof value === 'string' && value.startsWith(tag) ? BigInt(value.slice(tag.length)) : value)
+}
+
+/** @param {Uint8Array} bytes of JSON. Throws if it may have too many arrays and objects. */
+function checkBrackets(bytes) {
+  if (bytes.length <= JSON_BRACKETS_MAX) return
+  let count = 0
+  for (let i = 0; i < bytes.length; i++) if (bytes[i] === 0x5b || bytes[i] === 0x7b) count++
+  if (count > JSON_BRACKETS_MAX) throw new RangeError('too many arrays and objects')
 }
 
 /** @param {string} text Returns it, if UTF-8 can encode it. */
@@ -83,19 +109,71 @@ export function formatOf(type) {
  * @param {Uint8Array} bytes
  * @param {string} type
  * @param {Format} [as] overrides TYPE, and must fit
+ * @param {boolean} [isBounded] for a list or a watch
  * @returns {any}
  */
-export function decode(bytes, type, as) {
+export function decode(bytes, type, as, isBounded) {
   const format = as ?? formatOf(type)
   if (format === 'bytes') return bytes
   try {
-    const text = utf8.decode(bytes)
-    return format === 'text' ? text : parse(text.replace(/^\ufeff/, ''))
-  } catch {
+    if (format === 'text') return utf8.decode(bytes)
+    if (isBounded) checkBrackets(bytes)
+    return parse(utf8.decode(bytes).replace(/^\ufeff/, ''), isBounded ? JSON_DIGITS_MAX : Infinity)
+  } catch (error) {
     if (!as) return bytes
+    if (error instanceof RangeError) throw tooLargeToDecode()
     const expected = as === 'json' ? 'JSON' : 'UTF-8 text'
     throw new DecodeError(`the value is not ${expected}; its type is ${type}`)
   }
+}
+
+const tooLargeToDecode = () => new DecodeError("the value is too large to decode; use as: 'bytes'")
+
+/**
+ * @param {Uint8Array} bytes
+ * @param {'gzip' | 'deflate'} format
+ * @param {number} sizeMax
+ * @returns {Promise<Uint8Array | undefined>} undefined beyond SIZEMAX. Damaged data stays as it is.
+ */
+async function inflate(bytes, format, sizeMax) {
+  const {readable, writable} = new DecompressionStream(format)
+  const reader = readable.getReader()
+  const writer = writable.getWriter()
+  const write = async () => {
+    for (let start = 0; start < bytes.length; start += COMPRESSED_CHUNK_BYTES)
+      await writer.write(new Uint8Array(bytes.subarray(start, start + COMPRESSED_CHUNK_BYTES)))
+    await writer.close()
+  }
+  write().catch(() => {}) // The reader gets the error too.
+  const chunks = []
+  try {
+    for (let size = 0; size <= sizeMax;) {
+      const {value, done} = await reader.read()
+      if (done) return concat(chunks)
+      // Node's chunks are Buffers.
+      chunks.push(new Uint8Array(value.buffer, value.byteOffset, value.length))
+      size += value.length
+    }
+  } catch {
+    return bytes
+  }
+  reader.cancel().catch(() => {})
+}
+
+/**
+ * As `decode`, for stored bytes. It inflates them, as fetch does with the response to a GET.
+ * @param {Uint8Array} bytes
+ * @param {{type: string, encoding?: string}} attributes
+ * @param {Format | undefined} as
+ * @param {boolean} isBounded
+ */
+export async function decodeStored(bytes, {type, encoding}, as, isBounded) {
+  const format = encoding?.trim().toLowerCase().replace('x-gzip', 'gzip')
+  const plain = format === 'gzip' || format === 'deflate'
+    ? await inflate(bytes, format, isBounded ? INFLATED_BYTES_MAX : Infinity) : bytes
+  if (plain) return decode(plain, type, as, isBounded)
+  if (as && as !== 'bytes') throw tooLargeToDecode()
+  return bytes
 }
 
 /** @param {Uint8Array[]} chunks */

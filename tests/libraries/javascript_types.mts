@@ -2,7 +2,7 @@
 // Promise: the types of the installed client accept right uses and refuse wrong ones, without the
 // DOM library. tsc fails if an expected error does not come.
 import {createReadStream} from 'node:fs'
-import {connect, RateLimited, type Client} from 'aryavarth/client'
+import {connect, RateLimited, type AryavarthError, type Client} from 'aryavarth/client'
 
 const kv: Client = connect({servers: ['kv1:8080'], token: process.env.TOKEN, fetch})
 const seq: number = await kv.set('a', {user: 'ann'}, {ttl: 900, signal: AbortSignal.timeout(9)})
@@ -18,9 +18,14 @@ for await (const change of kv.watch<string>('a')) {
   change.value.trim()
 }
 await kv.incr('a').catch((error: unknown) => error instanceof RateLimited && error.retryAfter)
+await connect({counters: 'json'}).incr('a')
+  .catch((error: AryavarthError) => error.expires?.getTime())
+for await (const {by} of kv.history('a')) by?.trim()
 
 // @ts-expect-error: the option is `servers`
 connect({server: 'kv1:8080'})
+// @ts-expect-error: no such type of counters
+connect({counters: 'number'})
 // @ts-expect-error: a key is a string
 await kv.get(42)
 // @ts-expect-error: no such format

@@ -9,6 +9,8 @@ def blocking(kv: Client) -> int:
     kv.get("k", as_="xml")  # type: ignore[arg-type]
     kv.entry("k").seq  # type: ignore[union-attr]
     next(kv.list()).event  # type: ignore[attr-defined]
+    next(kv.history("k")).by.strip()  # type: ignore[union-attr]
+    Client(counters="number")  # type: ignore[arg-type]
     kv.transaction([Set("k", 1, ttl="1h")])
     with kv as same, same.lock("k") as lock, open("file", "rb") as file:
         lock.lost.wait(1)

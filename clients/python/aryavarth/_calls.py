@@ -7,30 +7,33 @@ import random
 import re
 from collections.abc import AsyncGenerator, Callable, Iterable, Mapping
 from dataclasses import replace
-from datetime import datetime, timezone
+from datetime import datetime, timedelta, timezone
 from typing import Any
-from urllib.parse import quote_from_bytes
 
 from ._cluster import Cluster
-from ._errors import PreconditionFailed, TooLarge
-from ._protocol import (EPOCH, EVENTS, MILLISECOND, MISSING, Reply, Request, at_parameter, bytes_of,
-                        change_json, condition, entry_of, integer, key_bytes, key_of, key_target,
-                        parse_time, prefix_bytes, put_request, target, transaction_request,
-                        ttl_parameter, value_headers)
+from ._errors import AryavarthError, PreconditionFailed, TooLarge, is_temporary
+from ._protocol import (EPOCH, EVENTS, MILLISECOND, MISSING, Json, Reply, Request, at_parameter,
+                        bytes_of, change_json, condition, entry_of, integer, key_bytes, key_of,
+                        key_target, multi_get_requests, parse_time, prefix_bytes, put_request,
+                        target, transaction_request, ttl_parameter, value_headers)
 from ._runtime import now, sleep
 from ._streams import Source, upload, watch
-from ._types import Change, Check, Delete, Entry, Format, Meta, Set, Ttl, Version, When
+from ._types import Change, Check, Counters, Delete, Entry, Format, Meta, Set, Ttl, Version, When
 from ._values import BYTES, check_format, encode, format_of
 
 PAGE_KEYS = 1000
+TTL_MAX = timedelta(days=100 * 365.25)  # of the server
 UPLOAD_STALL_SECONDS = 120  # the buffers of a slow link hide progress for long
 BACKOFF_SECONDS_MIN, BACKOFF_SECONDS_MAX = 0.005, 0.25
 JITTER = random.SystemRandom()  # leaves the program's seeded generator alone
 
 
 class Calls:
-    def __init__(self, cluster: Cluster) -> None:
+    def __init__(self, cluster: Cluster, counters: Counters = "text") -> None:
+        if counters not in ("text", "json"):
+            raise ValueError('counters must be "text" or "json"')
         self._cluster = cluster
+        self._counters = counters
 
     async def _send(self, request: Request, timeout: float | None) -> Reply:
         return await self._cluster.send(request, self._cluster.deadline(timeout))
@@ -48,29 +51,39 @@ class Calls:
         return await self._read(key, as_, at, self._cluster.deadline(timeout))
 
     async def _read(self, key: str, as_: Format | None, at: When | None,
-                    deadline: float, stall: float = 0) -> Entry | None:
+                    deadline: float) -> Entry | None:
         check_format(as_)
-        request = Request("GET", key_target(key, at=at_parameter(at)), expected=MISSING,
-                          stall=stall)
+        request = Request("GET", key_target(key, at=at_parameter(at)), expected=MISSING)
         reply = await self._cluster.send(request, deadline)
         return reply.entry(key, as_) if reply.ok else None
 
     async def get_many(self, keys: Iterable[str], *, as_: Format | None = None,
                        timeout: float | None = None) -> builtins.list[Entry | None]:
-        """Reads keys of one shard as a snapshot. Returns None in place of a missing key."""
+        """Reads up to 1,000 different keys of one shard as a snapshot. Returns None in place of a
+        missing key. With a server up to 0.5.0, the keys must fit into a URL."""
         check_format(as_)
         if isinstance(keys, str):
             raise TypeError("get_many takes a list of keys")
         if not (keys := list(keys)):
             return []
-        query = "".join("&key=" + quote_from_bytes(key_bytes(key)) for key in dict.fromkeys(keys))
-        reply = await self._send(Request("GET", "/keys?include=meta,value" + query), timeout)
         found = {}
-        for item in reply.json("keys")["keys"]:
+        for item in await self._multi_get(keys, self._cluster.deadline(timeout)):
             if (data := bytes_of(item, "value")) is None:
                 raise TooLarge(f"the value of {key_of(item)!r} is too large for get_many; use get")
-            found[key_of(item)] = entry_of(item, data, as_)
+            found[key_of(item)] = entry_of(item, data, as_, is_bounded=False)
         return [found.get(key) for key in keys]
+
+    async def _multi_get(self, keys: builtins.list[str], deadline: float) -> builtins.list[Json]:
+        """A refused POST is not remembered, because the next node or shard may be newer."""
+        get, post = multi_get_requests(keys)
+        if post:
+            try:
+                return list((await self._cluster.send(post, deadline)).json("keys")["keys"])
+            except AryavarthError as error:
+                # An older server, or a gateway, may still take the GET.
+                if is_temporary(error) or (error.problem and error.status != 404):
+                    raise
+        return list((await self._cluster.send(get, deadline)).json("keys")["keys"])
 
     async def set(self, key: str, value: Any, *, ttl: Ttl | None = None, meta: Meta | None = None,
                   type: str | None = None, if_seq: int | None = None, if_absent: bool = False,
@@ -119,11 +132,13 @@ class Calls:
 
     async def incr(self, key: str, by: int = 1, *, ttl: Ttl | None = None, min: int | None = None,
                    max: int | None = None, timeout: float | None = None) -> int:
-        """Adds to a counter atomically, and returns the sum. `ttl` applies only to a new key."""
+        """Adds to a counter atomically, and returns the sum. `ttl` applies only to a new key.
+        Beyond `min` or `max`, the error has the problem "out-of-range", and `expires`."""
         for bound in min, max:
             integer("min or max", bound or 0)
         path = key_target(key, incr=integer("by", by), ttl=ttl_parameter(ttl), min=min, max=max)
-        reply = await self._send(Request("POST", path), timeout)
+        headers = {"prefer": "counter=json"} if self._counters == "json" else {}
+        reply = await self._send(Request("POST", path, headers), timeout)
         if not re.fullmatch(rb"-?\d+\s*", reply.body):
             raise reply.foreign()
         return int(reply.body)
@@ -159,7 +174,8 @@ class Calls:
                      as_: Format | None = None, ttl: Ttl | None = None,
                      timeout: float | None = None) -> Any:
         """Stores and returns `fn(value)`, in a compare-and-swap loop. So `fn` may run several
-        times. It gets a copy of `default` for a missing key. Metadata and expiry stay."""
+        times. It gets a copy of `default` for a missing key. Metadata and expiry stay.
+        An expiry after the year 9999, or in over 100 years for a large value, becomes none."""
         deadline = self._cluster.deadline(timeout)
         backoff = BACKOFF_SECONDS_MIN
         while True:
@@ -192,7 +208,8 @@ class Calls:
                 (await self._cluster.send(transaction_request([change]), deadline)).json("seqs")
                 return
             except TooLarge:
-                new = replace(new, ttl=max(old.expires - datetime.now(timezone.utc), MILLISECOND))
+                left = max(old.expires - datetime.now(timezone.utc), MILLISECOND)
+                new = replace(new, ttl="none" if left > TTL_MAX else left)
         elif old and new.ttl is None:
             new = replace(new, ttl="none")
         (await self._cluster.send(put_request(new), deadline)).seq()
@@ -216,13 +233,19 @@ class Calls:
             page = (await self._send(Request("GET", path, stall=stall), stall)).json("keys")
             for item in page["keys"]:
                 data = bytes_of(item, "value")
-                entry = (await self._read(key_of(item), as_, None, now() + stall, stall)
+                entry = (await self._read_omitted(key_of(item), as_, stall)
                          if values and data is None else entry_of(item, data, as_))
                 if entry:
                     left -= 1
                     yield entry
             if (cursor := page["next"]) is None:
                 return
+
+    async def _read_omitted(self, key: str, as_: Format | None, stall: float) -> Entry | None:
+        """Reads a value that a list has omitted for its size."""
+        request = Request("GET", key_target(key), expected=MISSING, stall=stall)
+        reply = await self._send(request, stall)
+        return reply.entry(key, as_, is_bounded=True) if reply.ok else None
 
     async def count(self, prefix: str = "", *, timeout: float | None = None) -> int:
         """Returns the number of keys with this prefix, in all shards."""
@@ -237,7 +260,8 @@ class Calls:
             path = key_target(key, history="true", next=cursor)
             page = (await self._send(Request("GET", path), timeout)).json("versions")
             for item in page["versions"]:
-                yield Version(EVENTS[item["cmd"]], item["seq"], parse_time(item["modified"]))
+                yield Version(EVENTS[item["cmd"]], item["seq"], parse_time(item["modified"]),
+                              by=key_of(item, "by") or None)
             if (cursor := page["next"]) is None:
                 return
 

@@ -15,7 +15,7 @@ from ._connection import AsyncConnection, BlockingConnection
 from ._lease import Lease
 from ._runtime import T, Tasks, Threads, finish, iterate
 from ._streams import Download, Source
-from ._types import Change, Check, Delete, Entry, Format, Meta, Set, Ttl, Version, When
+from ._types import Change, Check, Counters, Delete, Entry, Format, Meta, Set, Ttl, Version, When
 
 
 class Lock(Lease[threading.Event]):
@@ -43,6 +43,9 @@ class Client:
     a private CA, or an SSLContext. The defaults are ARYAVARTH_SERVER, ARYAVARTH_TOKEN and
     ARYAVARTH_TLS_CA. `timeout` is the deadline of each call, by default 10 seconds.
 
+    `counters` is the type of a counter that `incr` creates. With "json", it reads as an int. With
+    "text", it reads as a str. A server up to 0.5.0 always creates text.
+
     For a client certificate, pass an SSLContext as `ca`. http_proxy, https_proxy, all_proxy and
     no_proxy choose a proxy as they do for curl.
 
@@ -51,12 +54,17 @@ class Client:
     the parent.
 
     A write refuses a value that JSON would damage, such as NaN, or bytes in a dict. A value that
-    does not parse as its type says comes as bytes. Keys are decoded with `surrogateescape`."""
+    does not parse as its type says comes as bytes. Keys are decoded with `surrogateescape`.
+
+    Lists and watches bound the decoding. A value that inflates beyond 64 MiB comes as its stored
+    bytes. JSON comes as bytes if it has over 4 million opening brackets and braces. With `as_`
+    "text" or "json", such a value is a DecodeError."""
 
     def __init__(self, servers: Servers | None = None, *, token: str | None = None,
-                 timeout: float | None = None, ca: Ca | None = None) -> None:
+                 timeout: float | None = None, ca: Ca | None = None,
+                 counters: Counters = "text") -> None:
         self._cluster = Cluster(Threads(), BlockingConnection, servers, token, timeout, ca)
-        self._calls = Calls(self._cluster)
+        self._calls = Calls(self._cluster, counters)
 
     # These repeat the signatures of Calls, because some editors cannot see through a wrapper.
 
@@ -73,7 +81,8 @@ class Client:
 
     def get_many(self, keys: Iterable[str], *, as_: Format | None = None,
                  timeout: float | None = None) -> builtins.list[Entry | None]:
-        """Reads keys of one shard as a snapshot. Returns None in place of a missing key."""
+        """Reads up to 1,000 different keys of one shard as a snapshot. Returns None in place of a
+        missing key. With a server up to 0.5.0, the keys must fit into a URL."""
         return finish(self._calls.get_many(keys, as_=as_, timeout=timeout))
 
     def set(self, key: str, value: Any, *, ttl: Ttl | None = None, meta: Meta | None = None,
@@ -115,7 +124,8 @@ class Client:
 
     def incr(self, key: str, by: int = 1, *, ttl: Ttl | None = None, min: int | None = None,
              max: int | None = None, timeout: float | None = None) -> int:
-        """Adds to a counter atomically, and returns the sum. `ttl` applies only to a new key."""
+        """Adds to a counter atomically, and returns the sum. `ttl` applies only to a new key.
+        Beyond `min` or `max`, the error has the problem "out-of-range", and `expires`."""
         return finish(self._calls.incr(key, by, ttl=ttl, min=min, max=max, timeout=timeout))
 
     def patch(self, key: str, members: Mapping[str, Any], *, ttl: Ttl | None = None,
@@ -139,7 +149,8 @@ class Client:
                as_: Format | None = None, ttl: Ttl | None = None,
                timeout: float | None = None) -> Any:
         """Stores and returns `fn(value)`, in a compare-and-swap loop. So `fn` may run several
-        times. It gets a copy of `default` for a missing key. Metadata and expiry stay."""
+        times. It gets a copy of `default` for a missing key. Metadata and expiry stay.
+        An expiry after the year 9999, or in over 100 years for a large value, becomes none."""
         return finish(self._calls.update(key, fn, default=default, as_=as_, ttl=ttl,
                                          timeout=timeout))
 
@@ -208,9 +219,11 @@ class AsyncClient(Calls):
     `set_stream` also takes an async iterable. It reads an ordinary file on the event loop."""
 
     def __init__(self, servers: Servers | None = None, *, token: str | None = None,
-                 timeout: float | None = None, ca: Ca | None = None) -> None:
+                 timeout: float | None = None, ca: Ca | None = None,
+                 counters: Counters = "text") -> None:
         self._tasks = Tasks()
-        super().__init__(Cluster(self._tasks, AsyncConnection, servers, token, timeout, ca))
+        super().__init__(Cluster(self._tasks, AsyncConnection, servers, token, timeout, ca),
+                         counters)
 
     @asynccontextmanager
     async def get_stream(self, key: str, *, timeout: float | None = None

@@ -1,23 +1,30 @@
 # SPDX-License-Identifier: MIT
 """The errors of the client. A wrong argument raises TypeError or ValueError instead."""
+from datetime import datetime
 from typing import Any
 
 
 class AryavarthError(Exception):
     """`problem` is the name of the server's problem, such as "no-leader", and `details` its JSON.
-    `retry_after` is in seconds. Each is None if no response has told it."""
+    `retry_after` is in seconds. `expires` is the expiry of a counter whose increment is
+    "out-of-range": the end of a rate limit's window. Each is None if no response has told it."""
 
     def __init__(self, message: str, status: int | None = None, problem: str | None = None,
-                 details: dict[str, Any] | None = None, retry_after: float | None = None) -> None:
+                 details: dict[str, Any] | None = None, retry_after: float | None = None,
+                 expires: datetime | None = None) -> None:
         super().__init__(message)
         self.status = status
         self.problem = problem
         self.details = details
         self.retry_after = retry_after
+        self.expires = expires
 
 
 class Unavailable(AryavarthError):
-    """No node has served the call. Nothing was written, so it is safe to call again."""
+    """No node has served the call. Nothing was written, so it is safe to call again.
+
+    A client that has had an answer before waits for a restart first: within the call's deadline,
+    and for the first 3 seconds of an outage."""
 
 
 class OutcomeUnknown(AryavarthError):
@@ -79,4 +86,4 @@ def is_temporary(error: AryavarthError) -> bool:
 
 def outcome_unknown(cause: AryavarthError) -> OutcomeUnknown:
     return OutcomeUnknown(f"the write may or may not take effect: {cause}", cause.status,
-                          cause.problem, cause.details, cause.retry_after)
+                          cause.problem, cause.details, cause.retry_after, cause.expires)

@@ -5,14 +5,15 @@ import json
 import math
 import re
 import time
-from collections.abc import AsyncIterator, Mapping
+from collections.abc import AsyncIterator, Iterator, Mapping
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta, timezone
 from email.utils import mktime_tz, parsedate_tz
+from itertools import starmap
 from typing import Any, Literal
 from urllib.parse import quote_from_bytes
 
-from ._errors import AryavarthError, LivesElsewhere, NotAllowed, error_class
+from ._errors import AryavarthError, LivesElsewhere, NotAllowed, TooLarge, error_class
 from ._types import Change, Check, Delete, Entry, Format, Meta, Set, Ttl, When
 from ._values import BYTES, JSON, decode, encode
 
@@ -22,6 +23,9 @@ MILLISECOND = timedelta(milliseconds=1)
 META = "aryavarth-meta-"
 MISSING = ("key-not-found",)
 MULTI_GET = "/multiget"
+MULTI_GET_KEYS_MAX = 1000
+# Servers and proxies take 8 KiB by default. The rest is for the path of the address.
+TARGET_BYTES_MAX = 7 * 1024
 EVENTS: dict[str, Literal["set", "delete", "expire"]] = {
     "Set": "set", "Rm": "delete", "Expire": "expire"}
 # httpx or a gateway would normalize or refuse these paths.
@@ -161,6 +165,21 @@ def transaction_request(changes: list[Json]) -> Request:
     return Request("POST", "/changes", {"content-type": JSON}, encode(changes)[0])
 
 
+def multi_get_requests(keys: list[str]) -> tuple[Request, Request | None]:
+    """Returns a GET, and a POST if the GET's target is too long for a server or a proxy."""
+    names = [key_bytes(key) for key in dict.fromkeys(keys)]
+    if len(names) > MULTI_GET_KEYS_MAX:
+        raise TooLarge(f"a multi-get takes at most {MULTI_GET_KEYS_MAX} keys, not {len(names)}; "
+                       "split them")
+    query = "".join("&key=" + quote_from_bytes(name) for name in names)
+    get = Request("GET", "/keys?include=meta,value" + query)
+    if len(get.target) <= TARGET_BYTES_MAX:
+        return get, None
+    body = json.dumps([_bytes_member("key", name) for name in names], separators=(",", ":"))
+    return get, Request("POST", MULTI_GET + "?include=meta,value", {"content-type": JSON},
+                        body.encode())
+
+
 def _json_object(data: bytes) -> Json:
     """Returns {} for anything else."""
     try:
@@ -176,6 +195,14 @@ def parse_time(value: str | int) -> datetime:
     return datetime.fromisoformat(value.replace("Z", "+00:00"))
 
 
+def expiry_of(value: str | int | None) -> datetime | None:
+    """Returns None unless a datetime holds VALUE. The change feed has years after 9999 too."""
+    try:
+        return parse_time(value) if value else None
+    except (OverflowError, ValueError):
+        return None
+
+
 def bytes_of(item: Json, name: str) -> bytes | None:
     if name + "_b64" in item:
         return base64.b64decode(item[name + "_b64"])
@@ -186,12 +213,12 @@ def key_of(item: Json, name: str = "key") -> str:
     return (bytes_of(item, name) or b"").decode(errors="surrogateescape")
 
 
-def entry_of(item: Json, data: bytes | None, as_: Format | None) -> Entry:
-    """ITEM is from a list or the change feed."""
+def entry_of(item: Json, data: bytes | None, as_: Format | None, is_bounded: bool = True) -> Entry:
+    """ITEM is from a list, a multi-get or the change feed."""
     key, type = key_of(item), item.get("type", BYTES)
-    value = None if data is None else decode(key, data, type, item.get("encoding"), as_)
-    expires = parse_time(item["expires"]) if "expires" in item else None
-    return Entry(key, value, item["seq"], type, expires, item.get("meta", {}))
+    value = None if data is None else decode(key, data, type, item.get("encoding"), as_, is_bounded)
+    return Entry(key, value, item["seq"], type, expiry_of(item.get("expires")),
+                 item.get("meta", {}))
 
 
 @dataclass
@@ -231,16 +258,19 @@ class Reply:
             raise self.foreign()
         return int(etag[2])
 
-    def value(self, key: str, as_: Format | None) -> Any:
+    def value(self, key: str, as_: Format | None, is_bounded: bool = False) -> Any:
         return decode(key, self.body, self.headers.get("content-type"),
-                      self.headers.get("content-encoding"), as_)
+                      self.headers.get("content-encoding"), as_, is_bounded)
 
-    def entry(self, key: str, as_: Format | None) -> Entry:
-        seq, expires = self.seq(), self.headers.get("aryavarth-expires")
+    def expires(self) -> datetime | None:
+        return expiry_of(self.headers.get("aryavarth-expires"))
+
+    def entry(self, key: str, as_: Format | None, is_bounded: bool = False) -> Entry:
+        seq = self.seq()
         meta = {name.removeprefix(META): text for name, text in self.headers.items()
                 if name.startswith(META)}
-        return Entry(key, self.value(key, as_), seq, self.headers.get("content-type", BYTES),
-                     parse_time(expires) if expires else None, meta)
+        return Entry(key, self.value(key, as_, is_bounded), seq,
+                     self.headers.get("content-type", BYTES), self.expires(), meta)
 
     def retry_after(self) -> float | None:
         text = self.headers.get("retry-after", "")
@@ -257,7 +287,7 @@ class Reply:
         words = [str(details[name]) for name in ("title", "detail") if ours and name in details]
         return error_class(self.status, problem)(
             ": ".join([self.server, f"HTTP {self.status}", *words]), self.status, problem,
-            details if ours else None, self.retry_after())
+            details if ours else None, self.retry_after(), self.expires())
 
 
 def parse_early_reply(server: str, data: bytes) -> Reply | None:
@@ -280,7 +310,7 @@ class Feed:
         self._as = as_
         self._partial = bytearray()
         self._parts: list[bytes] = []
-        self._batch: list[Change] = []
+        self._batch: list[tuple[Json, bytes | None]] = []  # each line, and its stored value
 
     def split(self, chunk: bytes) -> list[bytes]:
         """Returns the lines that CHUNK completes, without heartbeats."""
@@ -291,29 +321,34 @@ class Feed:
         self._partial += rest
         return [line for line in lines if line.strip()]
 
-    def take(self, line: bytes) -> list[Change]:
-        """Returns a batch at its Mark."""
+    def take(self, line: bytes) -> Iterator[Change]:
+        """Returns a batch at its Mark. The iterator decodes one value at a time, because the
+        values of a batch may inflate to a thousand times their size."""
         item = _json_object(line)
         command = item.get("cmd")
         if command == "Mark":
-            return self._end_batch(item)
+            return starmap(self._change_of, self._end_batch(item))
         if command == "Part":
             del self._parts[item["part"]:]
             self._parts.append(bytes_of(item, "value") or b"")
         elif command == "Set":
             data = b"".join(self._parts) if "parts" in item else bytes_of(item, "value")
             self._parts = []
-            self._batch.append(Change(**vars(entry_of(item, data, self._as)), event="set"))
-        elif command == "Reset":
-            prefix = key_of(item, "prefix") or self._prefix
-            self._batch.append(Change(prefix, None, item["seq"], event="reset"))
-        elif command in EVENTS:
-            self._batch.append(Change(key_of(item), None, item["seq"], event=EVENTS[command]))
+            self._batch.append((item | {"value": None, "value_b64": None}, data))
+        elif command == "Reset" or command in EVENTS:
+            self._batch.append((item, None))
         elif command is None:
             raise AryavarthError("the change feed has a malformed line")
-        return []
+        return iter(())
 
-    def _end_batch(self, mark: Json) -> list[Change]:
+    def _change_of(self, item: Json, data: bytes | None) -> Change:
+        if item["cmd"] == "Set":
+            return Change(**vars(entry_of(item, data, self._as)), event="set")
+        if item["cmd"] == "Reset":
+            return Change(key_of(item, "prefix") or self._prefix, None, item["seq"], event="reset")
+        return Change(key_of(item), None, item["seq"], event=EVENTS[item["cmd"]])
+
+    def _end_batch(self, mark: Json) -> list[tuple[Json, bytes | None]]:
         if mark.get("elsewhere"):
             raise LivesElsewhere("another shard owns some of the watched keys; watch a prefix at "
                                  "the shard that owns it", problem="lives-elsewhere")

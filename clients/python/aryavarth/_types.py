@@ -5,6 +5,7 @@ from dataclasses import KW_ONLY, dataclass, field
 from datetime import datetime, timedelta
 from typing import Any, Literal, Union
 
+Counters = Literal["text", "json"]
 Format = Literal["text", "json", "bytes"]
 Meta = Mapping[str, str]
 Ttl = Union[float, timedelta, str]  # seconds, or a text such as "15m" or "none"
@@ -13,7 +14,8 @@ When = Union[int, datetime, str]  # a revision, a time, or a text such as "2h"
 
 @dataclass(frozen=True)
 class Entry:
-    """A value with its revision `seq`, its Content-Type, its expiry and its metadata."""
+    """A value with its revision `seq`, its Content-Type, its expiry and its metadata.
+    An expiry after the year 9999 appears as None."""
     key: str
     value: Any
     seq: int
@@ -31,10 +33,12 @@ class Change(Entry):
 
 @dataclass(frozen=True)
 class Version:
-    """A change in the history of a key. `get(key, at=seq)` reads the value of a "set"."""
+    """A change in the history of a key. `get(key, at=seq)` reads the value of a "set".
+    `by` is the writer, such as a token's name, or None. Comparisons leave it out."""
     event: Literal["set", "delete", "expire"]
     seq: int
     time: datetime
+    by: str | None = field(default=None, compare=False, kw_only=True)
 
 
 @dataclass(frozen=True)

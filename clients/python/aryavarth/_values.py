@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 """Converts between Python's values and stored bytes, by the rules of the JavaScript client."""
+import io
 import json
 import re
 import zlib
@@ -12,6 +13,11 @@ from ._types import Format
 TEXT, JSON, BYTES = "text/plain; charset=utf-8", "application/json", "application/octet-stream"
 CHUNK_BYTES = 64 * 1024
 COMPRESSED = ("gzip", "x-gzip", "deflate")
+COMPRESSED_CHUNK_BYTES = 4096  # zlib copies the rest of its input at each step
+# Lists and watches read the values of all users, so their decoding is bounded. Beyond these
+# limits, one value would take gigabytes. Python itself limits the digits of an integer.
+INFLATED_BYTES_MAX = 64 * 2 ** 20
+JSON_BRACKETS_MAX = 2 ** 22
 
 
 def _check_names(value: object) -> None:
@@ -59,6 +65,10 @@ class Inflater:
         self._member = zlib.decompressobj(zlib.MAX_WBITS | 32)
 
     def feed(self, data: bytes) -> Iterator[bytes]:
+        for start in range(0, len(data), COMPRESSED_CHUNK_BYTES):
+            yield from self._feed_chunk(data[start:start + COMPRESSED_CHUNK_BYTES])
+
+    def _feed_chunk(self, data: bytes) -> Iterator[bytes]:
         while data:
             if self._member.eof:
                 self._member = zlib.decompressobj(zlib.MAX_WBITS | 32)
@@ -73,6 +83,16 @@ class Inflater:
             raise DecodeError("the compressed value is truncated")
 
 
+def _inflate(data: bytes, is_bounded: bool) -> bytes:
+    inflater, plain = Inflater(), io.BytesIO()
+    for piece in inflater.feed(data):
+        plain.write(piece)
+        if is_bounded and plain.tell() > INFLATED_BYTES_MAX:
+            raise DecodeError("it inflates beyond 64 MiB; read it with get")
+    inflater.finish()
+    return plain.getvalue()
+
+
 def _refuse_constant(name: str) -> NoReturn:
     raise ValueError(f"JSON has no {name}")
 
@@ -81,18 +101,18 @@ _DECODER = json.JSONDecoder(parse_constant=_refuse_constant)
 
 
 def decode(key: str, data: bytes, type: str | None, encoding: str | None,
-           as_: Format | None) -> Any:
-    """Without AS_, a value that contradicts its type stays bytes, so that it stops no list."""
+           as_: Format | None, is_bounded: bool = False) -> Any:
+    """Without AS_, a value that contradicts its type stays bytes, so that it stops no list.
+    IS_BOUNDED is for a list or a watch."""
     wanted = as_ or format_of(type)
     try:
         if encoding:
-            if encoding.lower() not in COMPRESSED:
+            if encoding.strip().lower() not in COMPRESSED:
                 raise ValueError(f"its Content-Encoding is {encoding}")
-            inflater = Inflater()
-            plain = b"".join(inflater.feed(data))
-            inflater.finish()
-            data = plain
+            data = _inflate(data, is_bounded)
         if wanted == "json":
+            if is_bounded and data.count(b"[") + data.count(b"{") > JSON_BRACKETS_MAX:
+                raise ValueError("it has too many arrays and objects; read it with get")
             return _DECODER.decode(data.decode("utf-8-sig"))
         return data.decode() if wanted == "text" else data
     except (ValueError, RecursionError, DecodeError) as error:

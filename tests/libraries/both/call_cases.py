@@ -75,6 +75,39 @@ def incr_counts_within_its_bounds(t: Trial) -> None:
 
 
 @everywhere
+def a_json_counter_reads_as_a_number(t: Trial) -> None:
+    kv = t.connect(counters="json")
+    for key, ttl in (t.key, {}), (t.other, {"ttl": 900}):
+        same([kv.incr(key, 10, **ttl), kv.update(key, lambda n: n + 5), kv.incr(key),
+              kv.update(key, lambda n: n + 2**60), t.kv.incr(key)],
+             [10, 15, 16, 2**60 + 16, 2**60 + 17])
+        same([reader.get(key) for reader in t.all_clients()], [2**60 + 17] * 3)
+    t.connect(counters="text").incr(text := t.prefix + "text")
+    same([kv.incr(text), kv.get(text)], [2, "2"])
+    for wrong in "JSON", True, None:
+        with raises("misuse"):
+            t.connect(counters=wrong)
+
+
+@everywhere
+def a_refused_increment_tells_when_its_counter_expires(t: Trial) -> None:
+    t.kv.incr(t.key, ttl=900)
+    with raises("AryavarthError", problem="out-of-range", expires=t.kv.entry(t.key)["expires"]):
+        t.kv.incr(t.key, max=1)
+    t.kv.incr(t.other)
+    with raises("AryavarthError", problem="out-of-range", expires=None):
+        t.kv.incr(t.other, max=1)
+
+
+@on(PLAIN)
+def a_copied_error_keeps_its_expiry(t: Trial) -> None:
+    when = datetime.datetime(2100, 1, 1, tzinfo=datetime.timezone.utc)
+    for header, expires in ("2100-01-01T00:00:00.000Z", when), ("soon", None):
+        with raises("OutcomeUnknown", expires=expires):
+            t.connect(t.gateway(reply(500, aryavarth_expires=header))).incr(t.key)
+
+
+@everywhere
 def patch_returns_the_merged_value(t: Trial) -> None:
     seq = t.kv.set(t.key, {"id": 2**60 + 1, "trial": True})
     same(t.kv.patch(t.key, {"trial": None, "plan": "é"}, if_seq=seq, ttl=900),
@@ -226,6 +259,16 @@ def history_names_the_revisions_of_old_values(t: Trial) -> None:
 
 
 @on(NODE)
+def history_names_the_writers(t: Trial) -> None:
+    t.kv.set(t.key, 1, ttl=0.1)
+    wait_for("the key expires",
+             lambda: time.sleep(0.4) or t.kv.history(t.key).next()["event"] == "expire")
+    t.ask("PUT", "/keys/" + t.key, "2").expect(201)
+    t.connect(token=PREFIX_TOKEN).delete(t.key)
+    same(column(t.kv.history(t.key), "by"), ["program-prefix", "admin", None, "program"])
+
+
+@on(NODE)
 def only_lists_counts_and_prefix_deletes_span_shards(t: Trial) -> None:
     first, second = t.own_node(), t.own_node()
     kv, keys = t.connect(first), ["p/a", "p/m/1", "p/z"]
@@ -245,8 +288,7 @@ def a_multi_get_or_transaction_is_never_split(t: Trial) -> None:
     kv = t.connect(gateway := t.gateway())
     keys = [f"{t.prefix}{number:060}" for number in range(500)]
     same(len(kv.transaction([{"set": key, "value": 1} for key in keys])), 500)
-    with raises("TooLarge"):
-        kv.get_many(keys)
+    same(column(kv.get_many(keys), "value"), [1] * 500)
     same(len(gateway.requests), 2)
 
 
