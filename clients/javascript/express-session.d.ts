@@ -16,9 +16,11 @@ export class AryavarthStore extends Store {
   constructor(options?: AryavarthStoreOptions)
   get(id: string, callback: (error: unknown, session?: SessionData | null) => void): void
   /**
-   * Saves with a condition, so a write that a frozen node applies late revives no destroyed
-   * session. A save that begins after the logout does: a slow request that changes its session
-   * stores it again.
+   * A session that this store has loaded is saved only while its key exists. So a slow request
+   * does not undo a logout: its save succeeds, and stores nothing. The same holds for a session
+   * that has expired meanwhile. A copy of the session, or another ID, makes a new session.
+   *
+   * A write that a frozen node applies late revives no destroyed session either.
    */
   set(id: string, session: SessionData, callback?: (error?: unknown) => void): void
   /** Renews the TTL. A session that has ended stays ended. */

@@ -40,6 +40,12 @@ export class AryavarthStore extends session.Store {
   #client
   #prefix
   #ttl
+  /**
+   * The IDs of the session objects that were loaded or saved. Such a session has ended if its key
+   * is missing.
+   * @type {WeakMap<object, string>}
+   */
+  #stored = new WeakMap()
 
   /** @param {import('./express-session.js').AryavarthStoreOptions} [options] */
   constructor({client = connect(), prefix = 'sessions/', ttl = 86400, ...unknown} = {}) {
@@ -57,11 +63,29 @@ export class AryavarthStore extends session.Store {
     return Math.min((new Date(cookie.expires).getTime() - Date.now()) / 1000, MAX_TTL)
   }
 
+  /** @param {string} id @param {{value: string, expires?: Date}} entry */
+  #loaded(id, entry) {
+    const data = sessionOf(entry)
+    this.#stored.set(data, id)
+    return data
+  }
+
+  /**
+   * express-session copies loaded data into a Session, and saves that.
+   * @type {import('express-session').Store['createSession']}
+   */
+  createSession(request, data) {
+    const created = super.createSession(request, data)
+    const id = this.#stored.get(data)
+    if (id !== undefined) this.#stored.set(created, id)
+    return created
+  }
+
   /** @param {string} id @param {Callback<SessionData | null>} callback */
   get(id, callback) {
     answer(callback, async () => {
       const entry = await this.#client.entry(this.#prefix + id, {as: 'text'})
-      return entry?.value ? sessionOf(entry) : null
+      return entry?.value ? this.#loaded(id, entry) : null
     })
   }
 
@@ -70,7 +94,9 @@ export class AryavarthStore extends session.Store {
     const ttl = this.#secondsLeft(data)
     if (ttl <= 0) return this.destroy(id, callback)
     answer(callback, async () => {
-      await this.#save(this.#prefix + id, JSON.stringify(data), ttl)
+      await this.#save(this.#prefix + id, JSON.stringify(data), ttl, this.#stored.get(data) === id)
+      // A request can save its new Session again. A plain object may be a template for many.
+      if (typeof Reflect.get(data, 'save') === 'function') this.#stored.set(data, id)
     })
   }
 
@@ -78,13 +104,15 @@ export class AryavarthStore extends session.Store {
    * Fencing: a frozen node can apply a write much later, even after a logout. So the write names
    * the revision that it replaces. A key is absent after a logout too, hence the placeholder.
    * @param {string} key @param {string} json @param {number} ttl
+   * @param {boolean} wasStored
    */
-  async #save(key, json, ttl) {
+  async #save(key, json, ttl, wasStored) {
     let ifSeq = 0
     for (let tries = 0; tries < CAS_TRIES; tries++) {
       try {
         const entry = await this.#client.entry(key, {as: 'bytes'})
-        if (ifSeq && !entry) return // A logout has come since the last try.
+        // A logout has come since the session was loaded, or since the last try.
+        if (wasStored ? !entry?.value.length : ifSeq && !entry) return
         ifSeq = entry?.seq ?? await this.#client.set(key, '', PLACEHOLDER)
         return await this.#client.set(key, json, {type: WRITE.type, ttl, ifSeq})
       } catch (error) {
@@ -136,7 +164,8 @@ export class AryavarthStore extends session.Store {
     answer(callback, async () => {
       const sessions = Object.create(null)
       for await (const entry of this.#client.list(this.#prefix, {as: 'text'})) {
-        if (entry.value) sessions[entry.key.slice(this.#prefix.length)] = sessionOf(entry)
+        const id = entry.key.slice(this.#prefix.length)
+        if (entry.value) sessions[id] = this.#loaded(id, entry)
       }
       return sessions
     })

@@ -115,13 +115,36 @@ test('a logout during a save with a lost response is not undone by its retry', a
   assert.equal(await sessions().get('left'), null)
 })
 
-test('a save that begins after the logout stores the session again', async () => {
-  const store = sessions()
-  await store.set('slow', {user: 1})
-  const loaded = await store.get('slow')
-  await store.destroy('slow')
-  await store.set('slow', loaded)
-  assert.deepEqual(await store.get('slow'), {user: 1})
+test('a save that begins after the logout stores nothing', async () => {
+  const store = sessions({prefix: 'slow'})
+  for (const load of [() => store.get('a'), async () => (await store.all()).a,
+    () => store.load('a')]) {
+    await store.set('a', lasting(1, 1))
+    const loaded = await load()
+    loaded.user = 2
+    await store.set('a', loaded)
+    assert.deepEqual(Object.keys(await kv.get('slow/a')), ['cookie', 'user'])
+    assert.equal((await store.get('a')).user, 2)
+    await sessions({prefix: 'slow'}).destroy('a')
+    await store.set('a', loaded)
+    assert.equal(await kv.count('slow/'), 0)
+    // A frozen node applies the first write of the session's creation.
+    await kv.set('slow/a', '')
+    await store.set('a', loaded)
+    assert.equal(await store.get('a'), null)
+  }
+})
+
+test('another ID, another store or a plain object makes a new session', async () => {
+  const store = sessions({prefix: 'copy'})
+  const template = {user: 1}
+  await store.set('a', template)
+  await store.destroy('a')
+  await store.set('a', template)
+  const loaded = await store.get('a')
+  await store.set('b', loaded)
+  await sessions({prefix: 'copy/other'}).set('a', loaded)
+  assert.deepEqual(Object.keys(await store.all()), ['a', 'b', 'other/a'])
 })
 
 test('touches do not starve a save, and its last try revives nothing', async () => {
