@@ -27,6 +27,7 @@ export class KeyvAryavarth {
   hasMany(keys: string[]): Promise<boolean[]>
   /** `ttl` is in milliseconds. */
   set(key: string, value: unknown, ttl?: number): Promise<boolean>
+  /** Uses transactions, but is not atomic. The last value of a repeated key wins. */
   setMany(entries: {key: string, value: unknown, ttl?: number}[]): Promise<any>
   delete(key: string): Promise<boolean>
   /** True if all keys existed, false if none did, and otherwise a boolean for each key. */

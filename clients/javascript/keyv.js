@@ -2,33 +2,21 @@
 // A storage adapter for Keyv. It has the interface of Keyv 5, which Keyv 6 accepts too. Keyv has no
 // conditional writes, so every write may be repeated after a lost response.
 import {folderOf, MAX_TTL, refuseOptions} from './adapter.js'
-import {connect, LivesElsewhere, TooLarge} from './client.js'
+import {connect} from './client.js'
+import {readAll, writeAll} from './pieces.js'
 
 /** @typedef {import('./client.js').Entry} Entry */
-
-// Requests in flight for a call with many keys.
-const CONCURRENCY = 16
-// The query of a multi-get. Servers and proxies take 8 KiB by default.
-const MAX_QUERY_BYTES = 7000
-
-/**
- * @template T, R
- * @param {T[]} items
- * @param {(item: T) => Promise<R>} call
- */
-async function mapInBatches(items, call) {
-  const results = []
-  for (let start = 0; start < items.length; start += CONCURRENCY) {
-    results.push(...await Promise.all(items.slice(start, start + CONCURRENCY).map(call)))
-  }
-  return results
-}
 
 /**
  * The server rounds a TTL up to seconds, so the metadata has the expiry in milliseconds.
  * @param {Entry | undefined} entry
  */
 const liveValue = entry => Number(entry?.meta.expires) <= Date.now() ? undefined : entry?.value
+
+/** @param {number} [ms] */
+const expiryOf = ms => ms && ms / 1000 <= MAX_TTL
+  ? {ttl: ms / 1000, meta: {expires: `${Date.now() + ms}`}}
+  : {ttl: 'none'}
 
 export class KeyvAryavarth {
   /** @type {string | undefined} */
@@ -62,17 +50,8 @@ export class KeyvAryavarth {
   /** @param {string[]} keys @returns {Promise<unknown[]>} */
   async getMany(keys) {
     const scoped = keys.map(key => this.#scope + key)
-    const query = new URLSearchParams(scoped.map(key => ['key', key])).toString()
-    if (query.length > MAX_QUERY_BYTES && keys.length > 1) {
-      const half = keys.length >> 1
-      return [...await this.getMany(keys.slice(0, half)), ...await this.getMany(keys.slice(half))]
-    }
-    try {
-      return (await this.#client.getMany(scoped)).map(liveValue)
-    } catch (error) {
-      if (!(error instanceof TooLarge || error instanceof LivesElsewhere)) throw error
-      return mapInBatches(keys, key => this.get(key))
-    }
+    const found = await readAll(this.#client, scoped)
+    return scoped.map(key => liveValue(found.get(key)))
   }
 
   /** @param {string} key */
@@ -87,20 +66,20 @@ export class KeyvAryavarth {
 
   /** @param {string} key @param {unknown} value @param {number} [ms] */
   async set(key, value, ms) {
-    if (ms && ms < 0) {
-      await this.delete(key)
-      return true
-    }
-    const expiry = ms && ms / 1000 <= MAX_TTL
-      ? {ttl: ms / 1000, meta: {expires: `${Date.now() + ms}`}}
-      : {ttl: 'none'}
-    await this.#client.set(this.#scope + key, value, {...expiry, idempotent: true})
+    if (ms && ms < 0) await this.delete(key)
+    else await this.#client.set(this.#scope + key, value, {...expiryOf(ms), idempotent: true})
     return true
   }
 
   /** @param {{key: string, value: unknown, ttl?: number}[]} entries */
   async setMany(entries) {
-    return mapInBatches(entries, ({key, value, ttl}) => this.set(key, value, ttl))
+    const writes = new Map()
+    for (const {key, value, ttl: ms} of entries) {
+      const scoped = this.#scope + key
+      writes.set(scoped, {key: scoped, set: ms && ms < 0 ? undefined : {value, ...expiryOf(ms)}})
+    }
+    await writeAll(this.#client, [...writes.values()])
+    return entries.map(() => true)
   }
 
   /** @param {string} key */
@@ -113,7 +92,10 @@ export class KeyvAryavarth {
    * @param {string[]} keys
    */
   async deleteMany(keys) {
-    const existed = await mapInBatches(keys, key => this.delete(key))
+    const scoped = keys.map(key => this.#scope + key)
+    const deleted = await writeAll(this.#client, [...new Set(scoped)].map(key => ({key})))
+    // Only the first delete of a repeated key finds it.
+    const existed = scoped.map(key => deleted.delete(key))
     return existed.every(Boolean) || (existed.some(Boolean) && existed)
   }
 

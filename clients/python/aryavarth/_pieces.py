@@ -13,27 +13,33 @@ Write = Set | Delete
 PIECE_KEYS = 1000
 PIECE_BYTES = 512 * 1024  # as base64, it still fits nginx's default of 1 MiB
 BURST_WRITES = 100  # of a token with a rate
+MISFITS = TooLarge, LivesElsewhere
 NO_ROOM = "out-of-memory", "too-many-bytes", "overloaded"
+LONG_URL = 400, 414, 431  # how servers and gateways refuse one
 
 
 def read_all(client: Client, keys: list[str]) -> dict[str, Entry]:
     """Returns the entries that exist. Sorting puts the keys of a shard side by side."""
-    keys = sorted(set(keys))
-    return {entry.key: entry for start in range(0, len(keys), PIECE_KEYS)
-            for entry in _read(client, keys[start:start + PIECE_KEYS]) if entry}
-
-
-def _read(client: Client, keys: list[str]) -> list[Entry | None]:
-    if len(keys) == 1:
-        return [client.entry(keys[0])]
-    try:
-        return client.get_many(keys)
-    except AryavarthError as error:
-        # An old server needs the keys in the URL. Some gateways refuse a long one with 400 or 431.
-        if not (isinstance(error, (TooLarge, LivesElsewhere)) or error.status in (400, 431)):
-            raise
-    half = len(keys) // 2
-    return _read(client, keys[:half]) + _read(client, keys[half:])
+    found = {}
+    stack = [sorted(set(keys))]
+    keys_max = PIECE_KEYS
+    while stack:
+        piece = stack.pop()
+        size = keys_max
+        if len(piece) <= size:
+            try:
+                entries = [client.entry(piece[0])] if len(piece) == 1 else client.get_many(piece)
+                found.update({entry.key: entry for entry in entries if entry})
+                continue
+            except AryavarthError as error:
+                size = (len(piece) + 1) // 2
+                if len(piece) == 1 or not (isinstance(error, MISFITS)
+                                           or error.status in LONG_URL):
+                    raise
+                if error.status in LONG_URL:
+                    keys_max = size  # An old server needs the keys of each piece in the URL.
+        stack += piece[size:], piece[:size]
+    return found
 
 
 def _cut(writes: list[Write]) -> list[list[Write]]:
@@ -61,7 +67,7 @@ def _split(piece: list[Write], error: AryavarthError) -> list[list[Write]]:
     if isinstance(error, LivesElsewhere):
         piece = sorted(piece, key=lambda write: write.key)
     # After any other error, a single write shows at once whether the store takes writes at all.
-    first = 0 if isinstance(error, (TooLarge, LivesElsewhere)) else 1
+    first = 0 if isinstance(error, MISFITS) else 1
     half = (first + len(piece)) // 2
     return [part for part in (piece[:first], piece[first:half], piece[half:]) if part]
 

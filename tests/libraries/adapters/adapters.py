@@ -10,6 +10,7 @@ from failures import PATIENCE_SECONDS, print_verdict
 from nodes import ADMIN, Site
 
 FAR_KEYS = "split/far", "keyv/many:far", "django/:1:far"  # on the second shard
+OPTIONS = "--default-ttl", "9h", "--batch-bytes-max", "256KiB"
 COMMANDS = {
     "the types fit the frameworks'":
         "tsc --strict --noEmit --target es2022 --module nodenext --skipLibCheck types.ts".split(),
@@ -18,7 +19,10 @@ COMMANDS = {
         "node", "--input-type=module", "-e",
         manual_lines("Keyv") + "console.log((await cache.get('home')).title)"],
     "the contracts of express-session and Keyv": ["node", "stores.mjs"],
+    "a logout in Express stands": ["node", "logout.mjs"],
+    "Keyv's calls with many keys": ["node", "pieces.mjs"],
     "the contract of Django's caches": [PYTHON, HERE / "django_cache.py"],
+    "Django's options, and its calls with many keys": [PYTHON, HERE / "django_options.py"],
 }
 
 
@@ -38,7 +42,7 @@ def run(command: list[str], env: dict[str, str]) -> None:
 
 def main(program: str) -> None:
     with Site(program) as site:
-        near, far = (site.node(name, "--default-ttl", "9h").serve() for name in ("near", "far"))
+        near, far = (site.node(name, *OPTIONS).serve() for name in ("near", "far"))
         for key in FAR_KEYS:
             near.move(key, far)
         stopped = site.node("stopped").serve()

@@ -104,7 +104,8 @@ class Cache(unittest.TestCase):
 
     def test_an_empty_prefix_and_wrong_options_are_refused(self) -> None:
         self.assertRaises(ImproperlyConfigured, backend, prefix="")
-        self.assertRaises(TypeError, backend, tokn="typo")
+        for kind in ImproperlyConfigured, TypeError:
+            self.assertRaisesRegex(kind, "'tokn'.* token,", backend, tokn="typo")
 
     def test_incr_raises_for_a_missing_key_and_creates_none(self) -> None:
         for delta in 1, 0, -1, -5, 0.5:
