@@ -161,11 +161,15 @@ export interface Store {
    * Values:
    * - A string is text/plain, in UTF-8. An unpaired surrogate becomes U+FFFD.
    * - undefined deletes the key.
-   * - Files and bytes are rejected: use add(). Both calls reject them inside an object or array.
-   * - A BigInt, Map, Set, Error or Promise is rejected at any depth, because JSON cannot hold it.
+   * - A File, Blob, ArrayBuffer or DataView is rejected: use add(). Both calls reject one inside an
+   *   object or array.
+   * - A value whose content JSON would drop is rejected at any depth: a BigInt, Map, Set or
+   *   Promise, or an Error whose message is not enumerable.
    * - The rest is application/json, by the rules of JSON.stringify. NaN and Infinity become null,
    *   and undefined members are left out.
-   * - `toJSON` comes first. So a Date becomes a string, and a nested Buffer `{type, data}`.
+   * - `toJSON` comes first. So a Date becomes a string, and a Buffer `{type, data}`, which
+   *   `Buffer.from` reads.
+   * - A typed array becomes an object with a member for each index, which `Object.values` reads.
    *
    * A write of a rounded number over the exact one is refused, unless it was rounded to a safe
    * integer. `status` and flush() name the number. A merge that would round a number is a conflict.

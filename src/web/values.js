@@ -25,17 +25,42 @@ function copyBytes(bytes) {
 }
 
 /**
- * A replacer for JSON.stringify. It throws for bytes, and for an object whose content JSON would
- * drop, such as a Map or a Promise.
+ * Bytes as a file, and any other value as it is.
+ * @param {unknown} value
+ */
+const fileOfBytes = value =>
+  isBytes(value) ? new Blob([copyBytes(value)], {type: 'application/octet-stream'}) : value
+
+/**
+ * Whether VALUE is bytes that JSON would drop. JSON keeps each element of a typed array or Buffer.
+ * @param {any} value
+ */
+const isOpaqueBytes = value =>
+  isBytes(value) && !('BYTES_PER_ELEMENT' in value) && !('toJSON' in value)
+
+/**
+ * Whether JSON would drop the content of an object, as that of a Map or a Promise.
+ * @param {any} value
+ */
+function isLost(value) {
+  const kind = classOf(value)
+  if (kind === 'Object' || kind === 'Array') return false
+  if (isBytes(value)) return isOpaqueBytes(value)
+  if ((kind === 'Map' || kind === 'Set') && value.size > 0) return true
+  /** @param {string} name */
+  const isDropped = name => !!value[name] && !Object.keys(value).includes(name)
+  if (kind === 'Error' && ['message', 'cause', 'errors'].some(isDropped)) return true
+  return JSON.stringify(value) === '{}'
+}
+
+/**
+ * A replacer for JSON.stringify. It throws for an object whose content JSON would drop.
  * @param {string} name
  * @param {unknown} value
  */
 function rejectLoss(name, value) {
-  if (typeof value !== 'object') return value
+  if (typeof value !== 'object' || !isLost(value)) return value
   const kind = classOf(value)
-  const isOpaque = kind !== 'Object' && kind !== 'Array' && JSON.stringify(value) === '{}'
-  const isLost = isOpaque || ['Map', 'Set', 'Error'].includes(kind)
-  if (!isLost && !isBytes(value)) return value
   const message = `JSON cannot hold the ${kind}${name && ` in "${name}"`}. Convert it first.`
   throw Object.assign(new TypeError(message), {status: 400})
 }
@@ -49,7 +74,7 @@ function rejectLoss(name, value) {
 function snapshotOf(value, isEncodedByApp) {
   if (value === undefined || isFile(value)) return value
   if (isEncodedByApp || value instanceof Date) return structuredClone(value)
-  if (isBytes(value)) return new Blob([copyBytes(value)], {type: 'application/octet-stream'})
+  if (isOpaqueBytes(value)) return fileOfBytes(value)
   const plain = JSON.parse(JSON.stringify(value, rejectLoss))
   // UTF-8 has no unpaired surrogates.
   return typeof plain === 'string' ? plain.replace(/\p{Surrogate}/gu, '\ufffd') : plain

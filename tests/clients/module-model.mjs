@@ -170,7 +170,7 @@ async function writeAtOnce(run) {
 
 async function writeInVain(run) {
   const key = run.pickKey()
-  const values = run.hasCodec ? FILES : [...FILES, ...BYTES, new Map(), {bytes: BYTES[0]}]
+  const values = run.hasCodec ? FILES : [...FILES, BYTES[0], new Map(), {bytes: BYTES[0]}]
   await assert.rejects(run.call('set', key, run.pick(values)), TypeError)
 }
 

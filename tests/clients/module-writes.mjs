@@ -196,7 +196,7 @@ const cases = {
     await leaves(store, {settings: 'default or real'})
   },
 
-  async 'add() stores the bytes of a buffer or view as they were, and set() rejects them'() {
+  async 'add() stores the bytes of a buffer or view as they were'() {
     const store = await openStore('g/')
     const fill = buffer => (new Uint8Array(buffer).set([0, 1, 254, 255, 4, 5]), buffer)
     const [plain, shared] = [fill(new ArrayBuffer(6)), fill(new SharedArrayBuffer(6))]
@@ -207,7 +207,8 @@ const cases = {
       ...[new DataView(plain, 1, 2), Buffer.from(plain, 1, 2)].map(view => [view, '01fe']),
       [new Uint8Array(), '']
     ]
-    for (const [bytes] of rows) await assert.rejects(store.set('g/set', bytes), /Use add\(\)/)
+    for (const bytes of [plain, shared, foreign, new DataView(plain)])
+      await assert.rejects(store.set('g/set', bytes), /Use add\(\)/)
     const adding = rows.map(([bytes]) => store.add('g/', bytes))
     for (const buffer of [plain, shared]) new Uint8Array(buffer).fill(0)
     await Promise.all(adding)
@@ -220,11 +221,45 @@ const cases = {
     const store = await openStore('h/')
     const lost = [new Map([[1, 2]]), new Set([1]), new Error('a'), /a/, Promise.resolve(1), 1n]
     lost.push(...[new Map([[1, 2]]), new Error('a')].map(value => Object.assign(value, {code: 5})))
-    const nested = [...lost, new Blob(['a']), new ArrayBuffer(1), new Float32Array(1)]
+    lost.push(Object.assign(new Error('', {cause: 'a'}), {code: 5}))
+    const nested = [...lost, new Blob(['a']), new ArrayBuffer(1), new DataView(new ArrayBuffer(1))]
+    nested.push(BigInt64Array.of(1n))
     for (const value of [...lost, ...nested.map(inner => ({list: [inner]}))])
       for (const call of ['set', 'add', 'present'])
         await assert.rejects(store[call]('h/1', value), TypeError)
     await leaves(store, {})
+  },
+
+  async 'what JSON keeps is stored as JSON, also a Buffer or a typed array'() {
+    const store = await openStore('kept/')
+    const rows = [
+      [Buffer.of(1, 255), '{"type":"Buffer","data":[1,255]}'],
+      [Float32Array.of(1.5, -2), '{"0":1.5,"1":-2}'],
+      [runInNewContext('Uint8Array.of(1, 2, 3).subarray(1)'), '{"0":2,"1":3}'],
+      [new Int16Array(), '{}'],
+      [Object.assign(new ArrayBuffer(1), {toJSON: () => [0]}), '[0]'],
+      [Object.assign(new Error(), {message: 'a', code: 5}), '{"message":"a","code":5}'],
+      [Object.assign(new Map(), {a: 1}), '{"a":1}']
+    ]
+    const wanted = {}
+    for (const [i, [value, json]] of rows.entries()) {
+      await store.set(`kept/${i}`, value)
+      await store.set(`kept/nested${i}`, [value])
+      await store.present(`kept/present${i}`, [value])
+      const added = (await store.add('kept/', [value])).slice('kept/'.length)
+      wanted[i] = json
+      for (const name of [`nested${i}`, `present${i}`, added]) wanted[name] = `[${json}]`
+    }
+    assert.deepEqual(Buffer.from(await store.get('kept/0')), rows[0][0])
+    await leaves(store, wanted)
+  },
+
+  async 'a Buffer that resolves a conflict is stored as set() stores it'() {
+    const store = await openStore('chosen/', {copy: false, conflict: () => Buffer.of(3)})
+    const item = await putItem('chosen/1', '1')
+    await putItem('chosen/1', '2')
+    await store.set(item, Buffer.of(4))
+    await leaves(store, {1: '{"type":"Buffer","data":[3]}'})
   },
 
   async 'other values follow the rules of JSON.stringify'() {

@@ -4,7 +4,7 @@
 /// <reference path="replica.d.ts" />
 /* global Replica, askToken, newName, encodeValue, readValue, isFile, within, errorOfReply */
 /* global ANONYMOUS, PATIENCE_MS, SessionCredentials, AppCredentials, fetchWithToken, NoAnswer */
-/* global isBytes */
+/* global isOpaqueBytes, fileOfBytes */
 /* exported Store */
 
 /** @param {WriteTarget} target */
@@ -417,8 +417,8 @@ class Store {
    */
   async set(target, value) {
     if (isFile(value)) throw new TypeError('A file needs a new key. Use add().')
-    if (isBytes(value) && this.encode === encodeValue)
-      throw new TypeError('Bytes need a new key. Use add().')
+    if (isOpaqueBytes(value) && this.encode === encodeValue)
+      throw new TypeError('JSON cannot hold these bytes. Use add(), or pass a typed array.')
     await this.#write(target, value)
   }
 
@@ -434,7 +434,7 @@ class Store {
     const key = folder + newName() + file
     // The app has kept the prefix of an earlier user.
     if (this.#replicaOfKey(key) !== this.#replica) throw new Error('The user has changed')
-    await this.#write({key}, value)
+    await this.#write({key}, this.encode === encodeValue ? fileOfBytes(value) : value)
     return key
   }
 
@@ -546,7 +546,7 @@ class Store {
    */
   present = async (key, value = {}) => {
     this.#checkOpen()
-    return this.#replica.present(key, value)
+    return this.#replica.present(key, fileOfBytes(value))
   }
 
   /** @returns {Promise<void>} */
