@@ -88,7 +88,7 @@ function snapshotOf(value, isEncodedByApp) {
 function revealContent(name, value) {
   const kind = classOf(value)
   if (isBytes(value)) return {bytes: copyBytes(value).join()}
-  if (value instanceof Map || value instanceof Set) return {[kind]: [...value]}
+  if (kind === 'Map' || kind === 'Set') return {[kind]: [.../** @type {Set<unknown>} */ (value)]}
   const isOddNumber = kind === 'BigInt' || (kind === 'Number' && !Number.isFinite(value))
   return isOddNumber ? {[kind]: String(value)} : rejectLoss(name, value)
 }
@@ -109,8 +109,14 @@ function isSame(a, b) {
 
 const CLASH = Symbol('both have changed it')
 
-/** @param {unknown} value */
-const isObject = value => !!value && Object.getPrototypeOf(value) === Object.prototype
+/**
+ * Whether VALUE is a plain object of any realm. In Jest, structuredClone has a realm of its own.
+ * @param {unknown} value
+ */
+function isObject(value) {
+  const prototype = value && Object.getPrototypeOf(value)
+  return !!prototype && Object.getPrototypeOf(prototype) === null
+}
 
 /**
  * What MINE and THEIRS are together. Objects are merged field by field. EARLIER begins with what
@@ -262,7 +268,7 @@ const clones = new WeakMap()
  */
 function itemOfEntry(entry) {
   const {value} = entry
-  const isMutable = value instanceof Object && !isFile(value)
+  const isMutable = typeof value === 'object' && value !== null && !isFile(value)
   if (isMutable && !clones.has(value)) clones.set(value, structuredClone(value))
   return {...entry, value: isMutable ? clones.get(value) : value, [BASE]: value}
 }

@@ -89,7 +89,7 @@ class Store {
     await this.#identify()
       .catch(error => (error.status === 401 ? this.#identify() : Promise.reject(error)))
       .catch(error => {
-        if (!error.isOfApp) throw error instanceof TypeError ? this.#unreachable(error) : error
+        if (!error.isOfApp) throw error.name === 'TypeError' ? this.#unreachable(error) : error
         // A token() that is only slow may yet name another user.
         if (error.cause instanceof NoAnswer || !credentials.lastOwner) throw error.cause
         this.#follow(credentials.lastOwner)
