@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: each client installs outside the checkout, from its package and from a git URL. There
 # the examples of CLIENTS.md print what the page shows, and the types refuse wrong uses.
+# The npm package also loads as CommonJS.
 # Tier: plain
 set -uo pipefail
 
@@ -70,11 +71,23 @@ has_served_module() {
 	cmp body tarball/node_modules/aryavarth/aryavarth.js
 }
 
+# The adapters need their frameworks, which Node and TypeScript look for in the parent folders too.
+add_frameworks() {
+	ln -s "$tools/node_modules" node_modules
+	cp "$root"/tests/jobs/client_packages/* tarball
+}
+
+# As in Jest and in Node before 20.19, `require` takes no ES module here.
 loads_in_commonjs() {
-	env -C tarball node --input-type=commonjs -e "
-		if (process.features.require_module) require('aryavarth/client').connect()
-		import('aryavarth/client').then(({connect}) => connect())
-		import('aryavarth').then(({open}) => assert(open))"
+	local flag=--no-experimental-require-module
+	node $flag -e '' 2>/dev/null || flag=--
+	node $flag tarball/both_ways.cjs
+}
+
+# compiles FILE OPTION...
+compiles() {
+	"$tools/node_modules/.bin/tsc" --strict --noEmit --lib es2022 --target es2022 --types node \
+		--typeRoots "$tools/node_modules/@types" --skipDefaultLibCheck "${@:2}" "tarball/$1"
 }
 
 need_packages git mypy python3-httpx python3-pip &&
@@ -91,11 +104,16 @@ check "npm's git URL runs the examples" try_npm npm-git "$url"
 check "the tarball and the git URL install the same files" \
 	diff -r {tarball,npm-git}/node_modules/aryavarth
 check "the module is the server's" has_served_module
+add_frameworks
 check "CommonJS loads the package" loads_in_commonjs
+check "the converter refuses what it cannot convert" node tarball/converter.mjs "$root"
 cp "$libraries/javascript_types.mts" tarball/uses.mts
-check "TypeScript knows the types" "$tools/node_modules/.bin/tsc" --strict --noEmit \
-	--module nodenext --lib es2022 --typeRoots "$tools/node_modules/@types" --types node \
-	--skipDefaultLibCheck tarball/uses.mts
+check "TypeScript knows the types" compiles uses.mts --module nodenext
+for options in commonjs node16 'esnext --moduleResolution bundler'; do
+	# shellcheck disable=SC2086 # several words
+	check "TypeScript finds each part with --module $options" \
+		compiles parts.ts --skipLibCheck --module $options
+done
 
 check "the wheel runs the examples" try_pip pip-wheel "$wheel"
 check "pip's git URL runs the examples" try_pip pip-git "$url#subdirectory=clients/python"
