@@ -19,7 +19,7 @@ is_installed() {
 	elif [[ $1 = libnghttp2-dev ]]; then
 		pkg-config --exists libnghttp2
 	elif [[ $1 = python3-* ]]; then
-		/usr/bin/python3 -c "import ${1#python3-}" 2>/dev/null
+		/usr/bin/python3 -c "import $(tr - _ <<<"${1#python3-}")" 2>/dev/null
 	else
 		command -v "${command_of[$1]}" >/dev/null
 	fi

@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: MIT
 # shellcheck shell=bash
 # shellcheck disable=SC2034,SC2154 # the parts set variables for each other
-# The clients for JavaScript and Python: what a `get` costs beside the bare HTTP library.
+# The clients for JavaScript and Python: what a `get` costs beside the bare HTTP library, and
+# what Django's calls with many keys cost beside those of its backend for Redis.
 
-packages_of[clients]='nodejs python3-httpx'
+packages_of[clients]='nodejs python3-httpx python3-django python3-django-redis redis-server'
 client_key=session/42
 client_rounds_factor=3
+client_python=(env "PYTHONPATH=$root/clients/python" /usr/bin/python3 -B)
 
 # measure_client CASE COMMAND...: the command takes all turns, so that it stays warm.
 measure_client() {
@@ -20,10 +22,21 @@ measure_client() {
 
 # measure_clients TEXT URL,...
 measure_clients() {
-	local python=(env "PYTHONPATH=$root/clients/python" /usr/bin/python3 -B)
 	measure_client "JavaScript, $1" node --no-warnings "$here/client_cost.mjs" "$2"
-	measure_client "Python, $1" "${python[@]}" "$here/client_cost.py" sync "$2"
-	measure_client "Python with asyncio, $1" "${python[@]}" "$here/client_cost.py" async "$2"
+	measure_client "Python, $1" "${client_python[@]}" "$here/client_cost.py" sync "$2"
+	measure_client "Python with asyncio, $1" \
+		"${client_python[@]}" "$here/client_cost.py" async "$2"
+}
+
+measure_django() {
+	local call
+	can_have Django python3-django python3-django-redis redis-server || return 0
+	start_redis Redis
+	"${client_python[@]}" "$here/django_cost.py" >>"$work/about"
+	for call in set_many delete_many; do
+		measure_client "Django, $call of 50 keys" "${client_python[@]}" \
+			"$here/django_cost.py" "$call" "${url_of[first]}" "${url_of[Redis]##*:}"
+	done
 }
 
 section_clients() {
@@ -41,6 +54,7 @@ section_clients() {
 		"$(/usr/bin/python3 -c 'import httpx; print(httpx.__version__)')" >>"$work/about"
 	measure_clients 'one address' "${url_of[first]}"
 	measure_clients 'three addresses' "${url_of[first]},${url_of[second]},${url_of[third]}"
+	measure_django
 	stop_servers
 }
 
@@ -50,6 +64,8 @@ print_client_goals() {
 		cost_goal "$client, one address" bare 1.3
 		cost_goal "$client, three addresses" bare 1.3
 	done
+	cost_goal 'Django, set_many of 50 keys' Redis 2.0
+	cost_goal 'Django, delete_many of 50 keys' Redis 4.0
 }
 
 print_clients() {
@@ -66,7 +82,10 @@ print_clients() {
 		Both take turns in one process, after a warm-up. A turn has 500 calls in JavaScript
 		and 100 in Python. There are $client_rounds_factor times as many rounds as in other
 		sections.
+
+		The rows for Django compare our cache backend with Django's own for Redis, or before
+		Django 4 with django-redis. Each value is a small dict, and a turn has 20 calls.
 	END
-	begin_table 'us per call (ours / bare)' aryavarth bare
+	begin_table 'us per call (ours / theirs)' aryavarth bare Redis
 	print_rows clients cost_cell
 }
