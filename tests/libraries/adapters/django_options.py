@@ -8,6 +8,7 @@ import contextlib
 import itertools
 import logging
 import os
+import time
 import traceback
 import types
 import unittest
@@ -19,7 +20,7 @@ import aryavarth
 import django
 import gateway
 from aryavarth import _breaker
-from aryavarth.django import AryavarthCache
+from aryavarth.django import AryavarthCache, _shared_breaker
 from django.conf import settings
 from django.contrib.sessions.backends.cache import KEY_PREFIX, SessionStore
 from django.http import HttpResponse
@@ -49,6 +50,7 @@ def backend(location: str = "", params: Any = (), **options: Any) -> AryavarthCa
 class Case(unittest.TestCase):
     def setUp(self) -> None:
         kv.delete_prefix("django/")
+        _shared_breaker.cache_clear()  # A new gateway may get the port of an earlier one.
         self.gateway = self.new_gateway()
         self.cache = backend(self.gateway.url)
 
@@ -256,38 +258,32 @@ class IgnoreExceptions(Case):
         cache._breaker._probe._pid = 0
         self.assertEqual(cache.get("k"), 1)
 
-    def test_a_request_that_is_only_slow_gets_more_time_but_incr_is_not_repeated(self) -> None:
+    def timeouts(self, cache: AryavarthCache, call: str, *outcomes: object) -> list[float]:
+        """The client's CALL has these OUTCOMES, and each failure counts as slow."""
+        with (mock.patch.object(cache._client, call, side_effect=outcomes) as request,
+              mock.patch.object(cache._breaker, "_slow", 0), contextlib.suppress(ValueError)):
+            getattr(cache, call)("k", 1)
+        return [each.kwargs["timeout"] for each in request.call_args_list]
+
+    def test_a_request_that_is_only_slow_gets_more_time_unless_it_may_count_twice(self) -> None:
         cache = self.ignoring()
-        self.cache.set("k", 1)
-        self.script(gateway.hang)
-        self.assertEqual(cache.get("k"), 1)
-        self.script(gateway.problem(429, "too-many-requests", retry_after=1))
-        self.assertEqual(cache.get("k"), 1)
-        self.sent()
-        self.script(gateway.hang)
-        with contextlib.suppress(ValueError):
-            cache.incr("k")
-        self.assertEqual(len(self.sent()), 1)
-        self.script(gateway.hang)
-        cache.clear()
-        self.assertEqual(kv.count("django/"), 0)
+        for call, kind, tries in (
+                ("get", aryavarth.Unavailable, 2), ("set", aryavarth.OutcomeUnknown, 2),
+                ("set", aryavarth.RateLimited, 2), ("incr", aryavarth.Unavailable, 2),
+                ("incr", aryavarth.OutcomeUnknown, 1)):
+            self.assertEqual(self.timeouts(cache, call, kind("slow"), 1),
+                             [0.2, PATIENCE_SECONDS][:tries])
 
     def test_an_explicit_timeout_is_not_extended(self) -> None:
-        self.cache.set("k", 1)
-        self.gateway.script = itertools.cycle([gateway.hang, gateway.forward, gateway.forward])
-        self.assertIsNone(backend(self.gateway.url, IGNORE_EXCEPTIONS=True, timeout=0.2).get("k"))
-        self.gateway.script = iter([])
+        cache = backend(self.gateway.url, IGNORE_EXCEPTIONS=True, timeout=99)
+        self.assertEqual(self.timeouts(cache, "get", aryavarth.Unavailable("slow"), 1), [99])
 
-    def test_a_store_that_answers_only_probes_is_left_alone(self) -> None:
-        def answer_probes(exchange: gateway.Exchange) -> None:
-            (gateway.forward if exchange.path.endswith("probe") else gateway.hang)(exchange)
-
-        cache = self.ignoring()
-        self.gateway.script = itertools.repeat(answer_probes)
-        with (mock.patch.object(_breaker, "LONG_SECONDS", 0.2),
-              mock.patch.object(_breaker, "Probe", wraps=_breaker.Probe) as probe):
-            cache.set("k", 1)
-        self.assertEqual([call.args[-1] for call in probe.call_args_list], [0, 0.2])
+    def test_a_store_that_answers_only_probes_is_left_alone_for_a_while(self) -> None:
+        cache, stalled = self.ignoring(), aryavarth.OutcomeUnknown("stalled")
+        with mock.patch.object(_breaker, "time", wraps=time) as clock:
+            clock.monotonic.side_effect = itertools.count(step=PATIENCE_SECONDS)
+            self.assertEqual(len(self.timeouts(cache, "set", stalled, stalled)), 2)
+        self.assertEqual(self.timeouts(cache, "set", 1), [])
 
     def test_a_frozen_node_of_a_cluster_loses_no_delete(self) -> None:
         cache = self.ignoring(f"{self.gateway.url},{self.new_gateway().url}")
