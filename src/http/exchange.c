@@ -169,7 +169,7 @@ static enum MHD_Result park_waiter(struct exchange *exchange)
 {
 	struct ary_exchanges *shared = exchange->shared;
 	struct ary_call *call = &exchange->request->call;
-	uint64_t proxy_bytes = ary_proxy_is_active(call) ? ARY_UPSTREAM_TRANSFER_BYTES : 0;
+	uint64_t proxy_bytes = ary_proxy_is_active(call) ? ARY_UPSTREAM_WAITER_BYTES : 0;
 
 	if (ary_slot_wait(shared->slots.all, &exchange->slot,
 			  shared->room_bytes - exchange->request->room_bytes, proxy_bytes))

@@ -164,7 +164,7 @@ enum ary_status ary_server_start(const struct ary_server_options *options, struc
 	status = ary_net_listen(&options->listen, &listen_fd, bound_out, err);
 	if (status != ARY_OK)
 		return status;
-	ary_buffers_bound_listener(listen_fd);
+	ary_buffers_bound_first_window(listen_fd);
 	server = ary_alloc(sizeof(*server) + options->loops * sizeof(server->loops[0]));
 	ary_wait_group_init(&server->flight);
 	server->api = api;

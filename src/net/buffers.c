@@ -52,15 +52,15 @@ size_t ary_buffers_receive_bytes(uint32_t rtt_us)
 
 /* SO_RCVBUF also locks the size. With that lock, TCP would negotiate no window scaling, and a
  * distant client could never get a large window. */
-void ary_buffers_bound_listener(int listen_fd)
+void ary_buffers_bound_first_window(int fd)
 {
-	if (!ary_memory_is_short() || !set_option(listen_fd, SOL_SOCKET, SO_BUF_LOCK, 0))
+	if (!ary_memory_is_short() || !set_option(fd, SOL_SOCKET, SO_BUF_LOCK, 0))
 		return;
-	set_option(listen_fd, SOL_SOCKET, SO_RCVBUF, ary_buffers_fit(FIRST_WINDOW_BYTES / 2));
-	set_option(listen_fd, SOL_SOCKET, SO_BUF_LOCK, 0);
+	set_option(fd, SOL_SOCKET, SO_RCVBUF, ary_buffers_fit(FIRST_WINDOW_BYTES / 2));
+	set_option(fd, SOL_SOCKET, SO_BUF_LOCK, 0);
 }
 
-/* Returns by how much the listener has shrunk the first window of FD. A buffer below the offered
+/* Returns by how much the first window of FD was shrunk. A buffer below the offered
  * window would drop packets. */
 static size_t shrunk_bytes(int fd)
 {

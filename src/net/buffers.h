@@ -36,9 +36,9 @@ size_t ary_buffers_fit(size_t wanted_bytes);
  * product, so only distant clients get a large buffer. 0: the kernel tunes the buffer. */
 size_t ary_buffers_receive_bytes(uint32_t rtt_us);
 
-/* Shrinks the window that the kernel offers to the clients of LISTEN_FD before they are accepted.
- * Needs Linux 5.14. */
-void ary_buffers_bound_listener(int listen_fd);
+/* Shrinks the window that the kernel offers in the handshake. FD is a listener, or a TCP socket
+ * that is about to connect. Needs Linux 5.14. */
+void ary_buffers_bound_first_window(int fd);
 
 /* Bounds the unsent and the unread bytes of FD, a connected TCP socket. */
 void ary_buffers_bound_tcp(int fd);

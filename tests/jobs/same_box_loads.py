@@ -71,18 +71,27 @@ class Clients:
             self.box.pause()
         each(clients, lambda client: expect(client, 200, 201))
 
-    def wait(self, tokens):
+    def move_news(self):
+        """From now on, the box proxies all requests for the news."""
+        owner = self.box.site.node("owner")
+        self.cleanup.callback(self.box.site.nodes.remove, owner)
+        self.cleanup.callback(owner.lose_disk)
+        self.box.move("shared/", owner.serve())
+
+    def wait(self, tokens, padding=b""):
         clients = each(tokens, lambda token: self.open("GET /keys/shared/news",
                                                        {"Prefer": "wait=50"}, token))
         self.box.pause()
-        self.put("shared/news", NEWS)
+        self.put("shared/news", padding + NEWS)
+        self.box.pause()
         each(clients, lambda client: expect(client, 200, text=NEWS))
 
-    def watch(self, tokens):
+    def watch(self, tokens, padding=b""):
         clients = each(tokens, lambda token: expect(
             self.open("GET /changes?prefix=shared/&after=now&follow", token=token), 200,
             text=b'"Mark"'))
-        self.put("shared/news", NEWS)
+        self.put("shared/news", padding + NEWS)
+        self.box.pause()
         each(clients, lambda client: expect_more(client, NEWS))
 
 
@@ -105,6 +114,13 @@ def waiters(clients, count):
 
 def watchers(clients, count):
     clients.watch([ADMIN] * count)
+
+
+def proxied(await_news, padding=b""):
+    def load(clients, count):
+        clients.move_news()
+        await_news(clients, [ADMIN] * count, padding)
+    return load
 
 
 def uploads_of(size):
@@ -146,6 +162,10 @@ LOADS = {
     "connections": Load(connections, 990),
     "waiters": Load(waiters, 990),
     "watchers": Load(watchers, 9900),
+    "proxied_waiters": Load(proxied(Clients.wait), 990),
+    "proxied_large_waits": Load(proxied(Clients.wait, b"x" * 60 * KIB), 990),
+    "proxied_watchers": Load(proxied(Clients.watch), 990),
+    "proxied_large_watches": Load(proxied(Clients.watch, b"x" * 200 * KIB), 990),
     "uploads": Load(uploads_of(200 * KIB), 330),
     "large_uploads": Load(uploads_of(3072 * KIB), 100),
     "long_line": Load(long_line, 32000),

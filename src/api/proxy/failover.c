@@ -149,6 +149,7 @@ static bool compose_request(const struct job *job, struct ary_bytes path,
 
 	attempt->method = request->method;
 	attempt->is_read_post = request->is_read_post;
+	attempt->is_waiter = request->is_waiter;
 	attempt->has_body = request->has_body;
 	attempt->body_bytes = request->body_bytes;
 	attempt->timeout_ms = request->timeout_ms;

@@ -244,6 +244,7 @@ static enum ary_step begin(struct ary_api *api, struct ary_call *call)
 	call->is_brief = ary_upstream_is_read(outgoing) && !outgoing->is_endless;
 	call->is_waiter = ary_call_is_read(call) &&
 			  (outgoing->client_fd > 0 || call->changes.follows);
+	outgoing->is_waiter = call->is_waiter;
 	return begin_chunk(api, call);
 }
 

@@ -33,9 +33,10 @@ struct ary_upstream_request {
 	enum ary_method method;
 	bool is_read_post; /* a POST that only reads; its body is one chunk */
 	bool has_body;
-	uint64_t body_bytes;  /* size of the request body, or ARY_LENGTH_UNKNOWN */
-	uint64_t timeout_ms;  /* how long the other shard may stay silent; a write also pings it */
-	bool is_endless;      /* a watch or long poll; it is ended when this server stops */
+	uint64_t body_bytes; /* size of the request body, or ARY_LENGTH_UNKNOWN */
+	uint64_t timeout_ms; /* how long the other shard may stay silent; a write also pings it */
+	bool is_endless;     /* a watch or long poll; it is ended when this server stops */
+	bool is_waiter; /* as in its call; it ends with NO_MEMORY if a large reply finds no room */
 	bool is_last_attempt; /* set by failover.h: no other address is left, so a read pings too */
 
 	/* The api layer sets the following fields before each `submit`. */

@@ -6,6 +6,7 @@
 
 #include "api/auth/tokens.h"
 #include "api/proxy/failover.h"
+#include "base/memory/clients.h"
 #include "base/alloc.h"
 #include "base/memory/pressure.h"
 #include "base/number.h"
@@ -88,6 +89,7 @@ static void end_turn(struct ary_upstream_transfer *transfer)
 
 static void free_transfer(struct ary_upstream_transfer *transfer)
 {
+	ary_clients_charge(&transfer->charged_bytes, 0);
 	ary_spares_put(&transfer->loop->spare_transfers, &transfer->request);
 }
 

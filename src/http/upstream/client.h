@@ -18,9 +18,13 @@
 
 #include "api/proxy/upstream.h"
 
-/* The memory of a transfer, with its handle, its socket and full buffers: one change fills those of
- * all proxied watches at once. It counts as its client's. */
-enum { ARY_UPSTREAM_TRANSFER_BYTES = 88 * 1024 };
+/* The memory of a transfer with its handle and its socket, which counts as its client's. */
+enum {
+	ARY_UPSTREAM_TRANSFER_BYTES = 88 * 1024, /* with full buffers */
+	/* A wait or watch, without the bytes of its reply. A large change comes to all at once, and
+	 * ends those that find no room for it. */
+	ARY_UPSTREAM_WAITER_BYTES = 28 * 1024,
+};
 
 /* Creates the upstream client. It trusts the system's CAs. Returns owned. BUSY if out of
  * descriptors. */

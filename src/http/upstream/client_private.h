@@ -61,8 +61,9 @@ struct ary_upstream_transfer {
 	struct ary_upstream_socket client;
 	bool has_client_left; /* in this turn; the client may only have half-closed */
 	bool has_started;
-	bool has_bundle;		    /* `handle` counts in `loop->bundles` */
-	uint32_t charged_bytes;		    /* for `handle`; see base/memory/clients.h */
+	bool has_bundle;	/* `handle` counts in `loop->bundles` */
+	bool lacks_room;	/* libcurl is aborting the transfer, whose reply does not fit */
+	uint32_t charged_bytes; /* see base/memory/clients.h */
 	struct ary_upstream_handle *handle; /* NULL: the transfer has not started, or has ended */
 	uint64_t ca_version;		    /* the loop's, when the transfer got `handle` */
 	struct ary_bytes chunk;		    /* request body bytes that libcurl has not read yet */
@@ -106,6 +107,7 @@ struct ary_upstream_loop {
 	size_t spare_count;
 	size_t bundles;	     /* transfers whose connection has a copy of the system's CAs */
 	bool has_had_bundle; /* idle connections may have such a copy */
+	size_t waiters;	     /* transfers with a handle whose request `is_waiter` */
 	size_t idle_max;     /* the most idle connections, and the most spare handles */
 	LIST_HEAD(ary_transfer_list, ary_upstream_transfer) transfers;
 	struct ary_transfer_list resolving; /* the transfers that wait for a DNS lookup */
@@ -116,6 +118,22 @@ struct ary_upstream_loop {
 	uint64_t check_ms;
 	uint64_t resolve_ms; /* when to poll the lookups of `resolving` */
 };
+
+/* The transfer of CONTEXT, the handle that a callback of libcurl gets. */
+static inline struct ary_upstream_transfer *ary_upstream_transfer_of(void *context)
+{
+	return ((struct ary_upstream_handle *)context)->transfer;
+}
+
+/* Lets libcurl read the request from the transfer of HANDLE, and write the reply to it. */
+void ary_upstream_attach_buffers(struct ary_upstream_handle *handle);
+
+/* Charge TRANSFER when it gets its handle, and when it loses it. */
+void ary_upstream_charge_start(struct ary_upstream_transfer *transfer);
+void ary_upstream_charge_end(struct ary_upstream_transfer *transfer);
+
+/* Whether another server than the shard has replied, as when it has got the shard's IP address. */
+bool ary_upstream_is_misdirected(const struct ary_upstream_request *request);
 
 /* Notes activity on TRANSFER: restarts its timeout, and adds it to `touched`. */
 void ary_upstream_transfer_touch(struct ary_upstream_transfer *transfer);

@@ -117,6 +117,7 @@ static int add_socket(void *context, curl_socket_t fd, curlsocktype purpose)
 	forget_socket(pool, socket);
 	socket->is_listed = true;
 	socket->is_unbounded = true;
+	ary_buffers_bound_first_window(fd);
 	LIST_INSERT_HEAD(&pool->connecting, socket, link);
 	return CURL_SOCKOPT_OK;
 }

@@ -5,11 +5,8 @@
 #include <string.h>
 
 #include "api/message/route.h"
-#include "api/proxy/identity.h"
-#include "api/proxy/proxy_headers.h"
 #include "base/alloc.h"
 #include "base/check.h"
-#include "base/memory/clients.h"
 #include "base/memory/memory.h"
 #include "base/number.h"
 #include "http/upstream/client_private.h"
@@ -17,9 +14,6 @@
 #include "net/buffers.h"
 
 enum {
-	SHORT_BYTES_MAX = 64 * 1024,
-	HELD_BYTES_MAX = 256 * 1024,
-	HEAD_BYTES_MAX = 64 * 1024,
 	/* libcurl allocates a buffer of this size for each transfer. It stays below 64 KiB, because
 	 * freeing that much makes the C library return memory to the system, which costs more than
 	 * the request. */
@@ -55,105 +49,6 @@ void ary_upstream_transfer_touch(struct ary_upstream_transfer *transfer)
 	loop->touched = transfer;
 }
 
-/* The transfer of the handle CONTEXT. */
-static struct ary_upstream_transfer *transfer_of(void *context)
-{
-	return ((struct ary_upstream_handle *)context)->transfer;
-}
-
-/* Gives libcurl the next bytes of the body. */
-static size_t read_body(char *out, size_t size, size_t count, void *context)
-{
-	struct ary_upstream_transfer *transfer = transfer_of(context);
-	struct ary_bytes *chunk = &transfer->chunk;
-	size_t copied = size * count < chunk->size ? size * count : chunk->size;
-
-	ary_upstream_transfer_touch(transfer);
-	if (copied == 0) {
-		transfer->is_paused = !transfer->is_last;
-		return transfer->is_paused ? CURL_READFUNC_PAUSE : 0;
-	}
-	memcpy(out, chunk->data, copied);
-	*chunk = ary_bytes_skip(*chunk, copied);
-	return copied;
-}
-
-/* Lets libcurl send the body of a read again, after a keep-alive connection has turned out dead. */
-static int rewind_body(void *context, curl_off_t offset, int origin)
-{
-	struct ary_upstream_transfer *transfer = transfer_of(context);
-
-	if (!transfer->request.is_read_post || offset != 0 || origin != SEEK_SET)
-		return CURL_SEEKFUNC_CANTSEEK;
-	transfer->chunk = transfer->request.chunk;
-	return CURL_SEEKFUNC_OK;
-}
-
-/* Whether another server than the shard has replied, as when it has got the shard's IP address. */
-static bool is_misdirected(const struct ary_upstream_request *request)
-{
-	return request->status == 421 ||
-	       (request->status >= 400 &&
-		ary_proxy_headers_find(&request->head, ARY_IDENTITY_MISMATCH).size > 0);
-}
-
-/* Called when the head of a reply is complete. Discards interim (1xx) replies. */
-static void end_head(struct ary_upstream_transfer *transfer)
-{
-	struct ary_upstream_request *request = &transfer->request;
-	curl_off_t length = -1;
-	long status = 0;
-
-	curl_easy_getinfo(transfer->handle->curl, CURLINFO_RESPONSE_CODE, &status);
-	curl_easy_getinfo(transfer->handle->curl, CURLINFO_CONTENT_LENGTH_DOWNLOAD_T, &length);
-	transfer->has_reply = true;
-	if (status >= 200)
-		request->status = (unsigned)status;
-	else
-		request->head.size = 0;
-	/* A new connection looks up the shard's name again. */
-	if (is_misdirected(request))
-		curl_easy_setopt(transfer->handle->curl, CURLOPT_FORBID_REUSE, 1L);
-	transfer->is_short = request->method == ARY_HEAD ||
-			     (length >= 0 && length <= SHORT_BYTES_MAX);
-}
-
-/* Collects a header line of the reply. Ignores the status line and trailers. */
-static size_t write_header(char *data, size_t size, size_t count, void *context)
-{
-	struct ary_upstream_transfer *transfer = transfer_of(context);
-	struct ary_buf *head = &transfer->request.head;
-	struct ary_bytes line = {(const uint8_t *)data, size * count};
-
-	ary_upstream_transfer_touch(transfer);
-	if (transfer->request.status != 0 || ary_bytes_start_with(line, ary_bytes_of("HTTP/")))
-		return size * count;
-	while (line.size > 0 && strchr("\r\n", line.data[line.size - 1]) != NULL)
-		line.size--;
-	if (line.size == 0)
-		end_head(transfer);
-	else if (head->size + line.size > HEAD_BYTES_MAX || !ary_buf_append(head, line) ||
-		 !ary_buf_append_nul(head))
-		return 0;
-	return size * count;
-}
-
-static size_t write_body(char *data, size_t size, size_t count, void *context)
-{
-	struct ary_upstream_transfer *transfer = transfer_of(context);
-	struct ary_buf *body = &transfer->request.body;
-	struct ary_bytes bytes = {(const uint8_t *)data, size * count};
-	size_t held_max = transfer->is_short || !transfer->is_last
-				  ? HELD_BYTES_MAX
-				  : ary_buffers_fit(HELD_BYTES_MAX);
-
-	ary_upstream_transfer_touch(transfer);
-	transfer->is_paused = transfer->turn != ARY_TURN_UPSTREAM || body->size >= held_max;
-	if (transfer->is_paused)
-		return CURL_WRITEFUNC_PAUSE;
-	return ary_buf_append(body, bytes) ? bytes.size : 0;
-}
-
 static bool is_write(const struct ary_upstream_transfer *transfer)
 {
 	return !ary_upstream_is_read(&transfer->request);
@@ -165,7 +60,7 @@ static bool is_write(const struct ary_upstream_transfer *transfer)
 static int count_sending(void *context, char *their_address, char *our_address, int their_port,
 			 int our_port)
 {
-	struct ary_upstream_transfer *transfer = transfer_of(context);
+	struct ary_upstream_transfer *transfer = ary_upstream_transfer_of(context);
 
 	(void)their_address;
 	(void)our_address;
@@ -182,7 +77,7 @@ static int count_sending(void *context, char *their_address, char *our_address, 
 /* libcurl calls this before a DNS lookup. Aborts the transfer, once, for a lookup by dial.h. */
 static int begin_lookup(void *resolver, void *reserved, void *context)
 {
-	struct ary_upstream_transfer *transfer = transfer_of(context);
+	struct ary_upstream_transfer *transfer = ary_upstream_transfer_of(context);
 
 	(void)resolver;
 	(void)reserved;
@@ -241,17 +136,10 @@ static void set_common_options(struct ary_upstream_handle *handle)
 	curl_easy_setopt(curl, CURLOPT_BUFFERSIZE, (long)ary_buffers_fit(BUFFER_BYTES));
 	curl_easy_setopt(curl, CURLOPT_UPLOAD_BUFFERSIZE,
 			 (long)ary_buffers_fit(UPLOAD_BUFFER_BYTES));
-	curl_easy_setopt(curl, CURLOPT_READFUNCTION, read_body);
-	curl_easy_setopt(curl, CURLOPT_SEEKFUNCTION, rewind_body);
-	curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, write_header);
-	curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, write_body);
+	ary_upstream_attach_buffers(handle);
 	curl_easy_setopt(curl, CURLOPT_PREREQFUNCTION, count_sending);
 	curl_easy_setopt(curl, CURLOPT_RESOLVER_START_FUNCTION, begin_lookup);
 	curl_easy_setopt(curl, CURLOPT_RESOLVER_START_DATA, handle);
-	curl_easy_setopt(curl, CURLOPT_READDATA, handle);
-	curl_easy_setopt(curl, CURLOPT_SEEKDATA, handle);
-	curl_easy_setopt(curl, CURLOPT_HEADERDATA, handle);
-	curl_easy_setopt(curl, CURLOPT_WRITEDATA, handle);
 	curl_easy_setopt(curl, CURLOPT_PREREQDATA, handle);
 	curl_easy_setopt(curl, CURLOPT_PRIVATE, handle);
 	curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, handle->reason);
@@ -380,7 +268,7 @@ bool ary_upstream_transfer_start(struct ary_upstream_transfer *transfer)
 		return false;
 	loop->bundles += transfer->has_bundle;
 	loop->has_had_bundle = loop->has_had_bundle || transfer->has_bundle;
-	ary_clients_charge(&transfer->charged_bytes, ARY_UPSTREAM_TRANSFER_BYTES);
+	ary_upstream_charge_start(transfer);
 	handle->transfer = transfer;
 	handle->reason[0] = '\0';
 	set_method(handle, request);
@@ -397,7 +285,7 @@ bool ary_upstream_transfer_start(struct ary_upstream_transfer *transfer)
 static bool is_reusable(const struct ary_upstream_transfer *transfer)
 {
 	return transfer->has_succeeded && transfer->times_sent == 1 &&
-	       !is_misdirected(&transfer->request) &&
+	       !ary_upstream_is_misdirected(&transfer->request) &&
 	       transfer->ca_version == transfer->loop->ca_version;
 }
 
@@ -413,13 +301,13 @@ static void remove_handle(struct ary_upstream_transfer *transfer)
 		LIST_REMOVE(transfer, dial_link);
 	transfer->is_resolving = false;
 	loop->bundles -= transfer->has_bundle;
-	ary_clients_charge(&transfer->charged_bytes, 0);
 	handle->transfer = NULL;
 	if (is_reusable(transfer) && loop->spare_count < ARY_UPSTREAM_SPARE_MAX)
 		loop->spare[loop->spare_count++] = handle;
 	else
 		destroy_handle(handle);
 	transfer->handle = NULL;
+	ary_upstream_charge_end(transfer);
 }
 
 void ary_upstream_transfer_detach(struct ary_upstream_transfer *transfer)
@@ -539,6 +427,8 @@ static void complete(const struct ary_upstream_handle *handle, CURLcode code)
 		restart(transfer);
 	else if (code == CURLE_OK)
 		ary_upstream_transfer_end(transfer, ARY_OK, NULL);
+	else if (transfer->lacks_room)
+		ary_upstream_transfer_end(transfer, ARY_NO_MEMORY, "no memory for the response");
 	else
 		ary_upstream_transfer_end(transfer,
 					  code == CURLE_OUT_OF_MEMORY ? ARY_NO_MEMORY : ARY_IO,

@@ -70,7 +70,7 @@ static void open_link(struct link *link)
 	int listen_fd;
 
 	assert_int_equal(ary_net_listen(&address, &listen_fd, &bound, NULL), ARY_OK);
-	ary_buffers_bound_listener(listen_fd);
+	ary_buffers_bound_first_window(listen_fd);
 	link->client = wire_open(bound.port);
 	while (ary_net_accept(listen_fd, &link->fd) != ARY_OK)
 		continue;

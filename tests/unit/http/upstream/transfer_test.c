@@ -1,10 +1,14 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: while memory is short, few transfers load the system's CAs at once, and watches leave
- * some of them to other requests. */
+ * some of them to other requests. A waiter is charged for its reply as that comes. */
 /* Tier: tsan */
+#include <stdio.h>
+
+#include "base/memory/clients.h"
 #include "base/memory/memory.h"
 #include "env/thread.h"
 #include "http/upstream/client.h"
+#include "lib/http/stub.h"
 #include "lib/test.h"
 #include "net/socket.h"
 
@@ -88,4 +92,60 @@ TEST(low_memory_limits_concurrent_https_requests_that_load_ca_certificates)
 	(void)ary_memory_set_index_bytes(33 << 20);
 	assert_int_equal(count_refused(false), REQUESTS - 6);
 	assert_int_equal(count_refused(true), REQUESTS - 4);
+}
+
+/* ---- Waiters ---- */
+
+enum { WAITERS_MIN = 32 };
+
+static void answer_long(void *context, const struct stub_request *request, struct stub_reply *reply)
+{
+	(void)context;
+	(void)request;
+	snprintf(reply->text, sizeof(reply->text), "HTTP/1.1 200 OK\r\n\r\n");
+	reply->filler_bytes = 1 << 20;
+}
+
+/* Returns an owned waiter that has got the first bytes of its reply, or has failed. */
+static struct ary_upstream_request *await_reply(struct burst *burst)
+{
+	struct ary_upstream_request *request = make_request(burst, leave);
+
+	request->url.size = 0;
+	assert_true(ary_buf_printf(&request->url, "http://127.0.0.1:%d%c", burst->bound.port, 0));
+	request->is_waiter = true;
+	for (;;) {
+		burst->upstream->submit(request);
+		assert_true(ary_wait_group_wait(&burst->pending, TIMEOUT_MS));
+		if (request->is_done || request->body.size > 0)
+			return request;
+		ary_wait_group_enter(&burst->pending);
+	}
+}
+
+TEST(waiter_beyond_the_first_32_ends_if_its_reply_finds_no_room)
+{
+	struct stub *stub = stub_start(answer_long, NULL);
+	struct burst burst = {.bound.port = (uint16_t)stub_port(stub)};
+	struct ary_upstream_request *waiters[WAITERS_MIN + 2];
+	uint32_t others_bytes = 0;
+
+	ary_memory_set_limit(1 << 30, 0);
+	ary_clients_charge(&others_bytes, 1 << 30);
+	ary_wait_group_init(&burst.pending);
+	assert_int_equal(ary_upstream_start(&burst.upstream, NULL), ARY_OK);
+	for (int i = 0; i < WAITERS_MIN + 2; i++) {
+		waiters[i] = await_reply(&burst);
+		assert_int_equal(waiters[i]->error.status,
+				 i == WAITERS_MIN ? ARY_NO_MEMORY : ARY_OK);
+		if (i == WAITERS_MIN)
+			ary_clients_charge(&others_bytes, 0);
+	}
+	assert_true(ary_clients_bytes() > (uint64_t)(WAITERS_MIN + 1) * ARY_UPSTREAM_WAITER_BYTES);
+	for (int i = 0; i < WAITERS_MIN + 2; i++)
+		burst.upstream->destroy(waiters[i]);
+	ary_upstream_stop(burst.upstream);
+	assert_int_equal(ary_clients_bytes(), 0);
+	stub_end(stub);
+	ary_wait_group_release(&burst.pending);
 }
