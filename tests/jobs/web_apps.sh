@@ -91,7 +91,7 @@ survives_restart() {
 		echo "the outage took at most $outage_ms ms"
 		wait "$users_pid" && return
 		cat users
-		((outage_ms >= PROMISED_MS)) || break
+		((outage_ms >= PROMISED_MS)) && ! has_failed || break
 	done
 	fail "a user has noticed the restart"
 }

@@ -12,7 +12,10 @@ const store = process.env.ARYAVARTH_SERVER
 let server
 
 beforeAll(() => once((server = app.listen(0, '127.0.0.1')), 'listening'))
-afterAll(() => server.close().closeAllConnections())
+afterAll(() => {
+  server.close()
+  server.closeAllConnections()
+})
 
 const ask = (method, path, cookie = '') =>
   fetch(`http://127.0.0.1:${server.address().port}${path}`, {method, headers: {cookie}})

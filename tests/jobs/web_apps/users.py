@@ -21,13 +21,16 @@ class User:
         self.url, self.name, self.visits = url, name, 0
         self.browser = urllib.request.build_opener(
             urllib.request.ProxyHandler({}), urllib.request.HTTPCookieProcessor())
-        self.ask("POST", f"/login/{name}")
+        self.log_in()
         self.visit()
 
     def ask(self, method, path):
         request = urllib.request.Request(self.url + path, method=method)
         with self.browser.open(request, timeout=60) as response:
             return json.load(response)
+
+    def log_in(self):
+        self.ask("POST", f"/login/{self.name}")
 
     def visit(self):
         self.ask("POST", "/visit")
@@ -37,12 +40,16 @@ class User:
         assert seen == wanted, f"{seen} is not {wanted}"
 
     def browse(self, end_file):
-        """Returns the first failure. The user goes on, as the job awaits further requests."""
+        """Returns the first failure. After it, the user only logs in, again and again: the job
+        waits for requests that need the store, and those of a logged-out user do not."""
         failure, last_visits = None, 0
         while last_visits < LAST_VISITS:
             last_visits += os.path.exists(end_file)
             try:
-                self.visit()
+                if failure:
+                    self.log_in()
+                else:
+                    self.visit()
             except (OSError, AssertionError) as error:
                 failure = failure or f"{self.name} at {self.url}, visit {self.visits}: {error!r}"
         return failure
