@@ -54,17 +54,37 @@ function parse(text, digitsMax) {
   const tag = newTag()
   let isInString = false
   let tagged = ''
-  let end = 0
-  // `replace` would hold all tokens at once.
-  for (const {0: token, index = 0} of text.matchAll(/\\.|"|-?\d[\d.eE+-]*/g)) {
-    if (token === '"') isInString = !isInString
-    if (isInString || !/^-?\d{16}\d*$/.test(token) || Number.isSafeInteger(Number(token))) continue
+  let scanned = 0
+  let copied = 0
+  for (const {0: token, index = 0} of text.matchAll(/-?\d[\d.eE+-]{15}[\d.eE+-]*/g)) {
+    for (; scanned < index; scanned++) {
+      if (text[scanned] === '\\') scanned++
+      else if (text[scanned] === '"') isInString = !isInString
+    }
+    if (isInString || !/^-?\d+$/.test(token) || Number.isSafeInteger(Number(token))) continue
     if (token.length > digitsMax) throw new RangeError('the integer is too long')
-    tagged += `${text.slice(end, index)}"${tag}${token}"`
-    end = index + token.length
+    tagged += `${text.slice(copied, index)}"${tag}${token}"`
+    copied = index + token.length
   }
-  return JSON.parse(tagged + text.slice(end), (_, value) =>
-    typeof value === 'string' && value.startsWith(tag) ? BigInt(value.slice(tag.length)) : value)
+  return untag(JSON.parse(tagged + text.slice(copied)), tag)
+}
+
+/**
+ * Turns the strings with TAG into BigInts. A reviver of JSON.parse takes many times as long.
+ * @param {unknown} json
+ * @param {string} tag
+ */
+function untag(json, tag) {
+  const root = [json]
+  for (let stack = [root], /** @type {any} */ parent; (parent = stack.pop());) {
+    for (const name of Array.isArray(parent) ? parent.keys() : Object.keys(parent)) {
+      const value = parent[name]
+      if (value && typeof value === 'object') stack.push(value)
+      else if (typeof value === 'string' && value.startsWith(tag))
+        parent[name] = BigInt(value.slice(tag.length))
+    }
+  }
+  return root[0]
 }
 
 /** @param {Uint8Array} bytes of JSON. Throws if it may have too many arrays and objects. */
