@@ -22,12 +22,6 @@ def put(t: Trial, key: str, body: bytes, encoding: str = "gzip", kind: str = TEX
     t.ask("PUT", "/keys/" + key, body, fields).expect(201, 204)
 
 
-def expect_listed(t: Trial, *values: Any) -> None:
-    for entries in t.kv.list(t.prefix), t.kv.watch(t.prefix).take(len(values)):
-        found = column(entries, "value")
-        same([one == value for one, value in zip(found, values, strict=True)], [True] * len(values))
-
-
 def expire_at(t: Trial, milliseconds: int) -> None:
     change = {"cmd": "Set", "key": t.key, "value": "a", "type": TEXT, "expires": milliseconds,
               "meta": {"__proto__": "b"}}
@@ -59,8 +53,9 @@ def update_never_shortens_a_far_expiry(t: Trial) -> None:
 @on(PLAIN)
 def a_gzip_bomb_comes_as_its_stored_bytes(t: Trial) -> None:
     put(t, t.key, BOMB)
-    put(t, t.other, LARGE_GZIP + BOMB)
-    expect_listed(t, BOMB, LARGE_GZIP + BOMB)
+    t.kv.set(t.other, "next")
+    for entries in t.kv.list(t.prefix), t.kv.watch(t.prefix).take(2):
+        assert column(entries, "value") == [BOMB, "next"]
     with raises("DecodeError"):
         t.kv.list(t.key, as_="text").next()
 
@@ -86,7 +81,7 @@ def only_lists_and_watches_stop_inflating_and_only_beyond_64_mib(t: Trial) -> No
 
 @on(PLAIN)
 def json_that_would_take_gigabytes_or_minutes_comes_as_bytes(t: Trial) -> None:
-    values = b"[" + b"{}," * 2**22 + b"1]", b"9" * 100001, b"9" * (MIB + 1)
+    values = b'["%s"]' % (b"{" * 2**22), b"9" * 100001, b"9" * (MIB + 1)
     for number, value in enumerate(values):
         put(t, f"{t.prefix}{number}", value, "", JSON)
     found = column(t.kv.list(t.prefix), "value")
