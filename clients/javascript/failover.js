@@ -147,8 +147,12 @@ async function sendOnce(node, request, limits) {
  */
 async function tryNode(node, request, limits, outage) {
   if (node.needsPing(request)) {
+    const {isSuspect} = node
     const ping = await sendOnce(node, PING, limits)
     if ('error' in ping) return {...ping, mayHaveActed: false}
+    // Node frees the ping's connection only in the next turn of its event loop. Until then, it
+    // would take another one, which may be dead too.
+    if (isSuspect) await sleep(0.001, limits.signal)
   }
   const reply = await sendOnce(node, request, limits)
   if ('error' in reply) {

@@ -34,8 +34,8 @@ const VERDICTS = [
   ['code', /^Z_|^ZlibError$/, 'undecodable'],
   ['message', /before secure TLS/, 'refused'],
   ['message', /^bad port|^unexpected redirect|redirect .*mode .*set to/, 'rejected'],
-  ['message', /client error \(Connect\): (tcp |dns |tls handshake eof|Connection)/, 'refused'],
-  ['message', /client error \(Connect\)/, 'rejected'],
+  ['message', /(\(Connect\)|TLS handshake failed): (tcp |dns |tls handshake eof|Conn)/, 'refused'],
+  ['message', /client error \(Connect\)|TLS handshake failed/, 'rejected'],
   ['message', /^(Invalid gzip header|corrupt \w+ stream|Gzip decompression failed)/, 'undecodable'],
   ['message', /^Network connection lost|^internal error; reference/, 'opaque']
 ]
