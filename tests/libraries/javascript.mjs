@@ -10,6 +10,7 @@ import {inspect} from 'node:util'
 import {parseAddresses} from '../../clients/javascript/addresses.js'
 import {LockLost, Locked, Unavailable, connect} from '../../clients/javascript/client.js'
 import {keyOf, pathOf} from '../../clients/javascript/keys.js'
+import {verdictOf} from '../../clients/javascript/runtime.js'
 import {decode, encode} from '../../clients/javascript/values.js'
 import {check, pause, report} from '../clients/browse/servers.mjs'
 
@@ -198,6 +199,107 @@ await check('a stream of text may split a surrogate pair, but not leave one unpa
   for (const chunks of [[low], ['a', high], [high, 'a'], [high, Buffer.from('a'), low]])
     await assert.rejects(kv.setStream('k', chunks), /unpaired surrogate/)
   assert.deepEqual(stored, ['a😀😀😀'])
+})
+
+const failure = cause => new TypeError('fetch failed', {cause})
+const refused = () => failure({code: 'ECONNREFUSED'})
+
+await check('waiting calls poll in turns, and end at their deadline or signal', async () => {
+  let isUp = true, polls = 0
+  const kv = clientOf(async () => {
+    if (isUp) return new Response('1')
+    polls++
+    throw refused()
+  })
+  await kv.incr('k')
+  isUp = false
+  const start = performance.now()
+  const calls = Array.from({length: 50}, () => kv.incr('k', 1, {timeout: 60}))
+  await Promise.all([assert.rejects(kv.incr('k', 1, {timeout: 0.3}), Unavailable),
+    assert.rejects(kv.get('k', {signal: AbortSignal.timeout(100)}), {name: 'TimeoutError'})])
+  assert.ok(polls < 56 + (performance.now() - start) / 40, `${polls} polls`)
+  isUp = true
+  await Promise.all(calls)
+})
+
+await check('a call waits neither for a certificate nor for a server never seen', async () => {
+  let error = refused(), tries = 0
+  const kv = clientOf(async () => {
+    tries++
+    if (error) throw error
+    return new Response('1')
+  })
+  await assert.rejects(kv.count(), Unavailable)
+  assert.equal(tries, 1)
+  error = undefined
+  await kv.incr('k')
+  error = failure({code: 'CERT_HAS_EXPIRED'})
+  tries = 0
+  await assert.rejects(kv.count(), Unavailable)
+  assert.equal(tries, 1)
+})
+
+await check('only a silence costs a ping, also for a new client on the same fetch', async () => {
+  const clocks = [[Date, Date.now], [performance, performance.now]]
+  const paths = []
+  let monotonicMs = performance.now(), wallMs = 0, blockedMs = 0
+  const fetch = async url => {
+    paths.push(url.split(/[/?]/)[3])
+    monotonicMs += blockedMs
+    return new Response('1')
+  }
+  try {
+    Date.now = () => wallMs
+    performance.now = () => monotonicMs
+    const kv = clientOf(fetch)
+    await kv.incr('k')
+    await kv.incr('k')
+    wallMs += 1000 // The machine was suspended.
+    await clientOf(fetch).incr('k')
+    blockedMs = 2000 // The event loop sees the next reply late.
+    await kv.incr('k')
+    blockedMs = 0
+    await kv.incr('k')
+  } finally {
+    for (const [clock, now] of clocks) clock.now = now
+  }
+  assert.deepEqual(paths, ['keys', 'keys', 'livez', 'keys', 'keys', 'livez', 'keys'])
+})
+
+await check('an option that fetch refuses is replaced, and no redirect is followed', async () => {
+  let status = 200, refusals = 0
+  const kv = clientOf(async (url, {redirect, cache}) => {
+    if (redirect === 'manual' && !cache) return new Response('1', {status})
+    refusals++
+    throw new TypeError(cache ? 'Unsupported cache mode: no-cache' : 'Invalid redirect value')
+  })
+  assert.deepEqual([await kv.incr('k'), await kv.incr('k'), refusals], [1, 1, 2])
+  status = 307
+  await assert.rejects(kv.incr('k'), {name: 'Unavailable', message: /unexpected redirect/})
+})
+
+await check('each runtime gets the options with which it repeats no write', async () => {
+  const found = {}
+  for (const name of ['Node', 'Bun', 'Deno', 'WebSocketPair']) {
+    globalThis[name] = {}
+    const {atMostOnce} = await import(`../../clients/javascript/runtime.js?${name}`)
+    delete globalThis[name]
+    found[name] = [{method: 'PUT', body: 'a'}, {method: 'POST'}, {method: 'DELETE'}].map(atMostOnce)
+      .map(init => init.body instanceof ReadableStream ? 'stream' : init.keepalive ?? 'plain')
+  }
+  assert.deepEqual(found, {Node: ['plain', 'plain', 'plain'], Bun: [false, false, false],
+    Deno: ['stream', 'stream', 'stream'], WebSocketPair: ['plain', 'plain', 'stream']})
+})
+
+await check("Deno's errors tell what was sent, and ours do not show their key", async () => {
+  const messageOf = (url, text) => `error sending request for url (${url}): client error ${text}`
+  for (const [text, verdict] of [['(Connect): tcp connect error: Connection refused', 'refused'],
+    ['(Connect): invalid peer certificate: UnknownIssuer', 'rejected'],
+    ['(SendRequest): connection closed before message completed', 'broken']]) {
+    assert.equal(verdictOf({message: messageOf('http://mock', text)}), verdict)
+    const kv = clientOf(async url => Promise.reject(failure({message: messageOf(url, text)})))
+    await assert.rejects(kv.incr('session-id'), error => !error.message.includes('session-id'))
+  }
 })
 
 await check('by default, an upload may drain for a minute after its last chunk', async () => {

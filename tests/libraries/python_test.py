@@ -36,6 +36,7 @@ import aryavarth  # noqa: E402
 from aryavarth._addresses import parse_addresses  # noqa: E402
 from aryavarth._calls import Calls  # noqa: E402
 from aryavarth._cluster import Cluster  # noqa: E402
+from aryavarth._outage import Outage  # noqa: E402
 from aryavarth._protocol import Feed  # noqa: E402
 
 SEED = int(os.environ.get("SEED", "1"))
@@ -148,6 +149,19 @@ def test_a_forked_child_opens_its_own_connection_and_spares_that_of_its_parent()
                 os.wait()
             print(kv.entry("k").seq == port)
             kv.close()""", mock.url), "False\nTrue\n")
+
+
+def test_a_child_of_a_fork_without_pythons_hooks_has_its_own_threads(url):
+    """uWSGI forks like this. PyDLL keeps the GIL during the call."""
+    expect_equal(run_python("""
+        import ctypes, time
+        aryavarth._runtime.IDLE_THREAD_SECONDS = None
+        kv.incr("uwsgi")
+        time.sleep(0.1)  # No thread may wait for the GIL at such a fork.
+        if ctypes.PyDLL(None).fork():
+            os.wait()
+        print(kv.incr("uwsgi", timeout=30), flush=True)
+        os._exit(0)""", url), "2\n3\n")
 
 
 def test_a_forked_child_that_exits_leaves_its_parents_lock(url):
@@ -378,6 +392,41 @@ def test_a_failed_handshake_is_unavailable_and_a_renewed_ca_is_trusted(connect, 
         raises(aryavarth.Unavailable, kv.set, "k", "")
         _, mock.tls = make_certificate(site)
         expect_equal(kv.set("k", ""), 7)
+
+
+def test_a_call_waits_for_a_handshake_that_ends_but_not_for_a_certificate(connect, site):
+    class HangUp:
+        def wrap_socket(self, peer, **options):
+            peer.recv(65536)
+            raise ConnectionAbortedError
+
+    async def spy(*arguments):
+        waits.append(arguments)
+
+    waits, (_, stranger) = [], make_certificate(site)
+    ca, _ = make_certificate(site)
+    for tls, count in (stranger, 0), (HangUp(), 1):
+        with Mock(None, tls) as mock, connect(mock.url, ca=ca) as kv, \
+                patch.object(Outage, "wait", spy):
+            raises(aryavarth.Unavailable, kv.get, "k")
+        expect_equal(len(waits), count)
+
+
+def test_a_client_can_be_told_to_wait_for_no_restart():
+    def respond(peer, head):
+        body = b'{"type": "/problems/starting"}'
+        peer.sendall(STORED if b"/up" in head else b"HTTP/1.1 503 \r\nConnection: close\r\n"
+                     b"Content-Type: application/problem+json\r\n"
+                     b"Content-Length: %d\r\n\r\n%s" % (len(body), body))
+
+    with Mock(respond) as mock:
+        kv = client(mock.url)
+        kv._cluster.restart_seconds = 0
+        kv.get("up")
+        raises(aryavarth.Unavailable, kv.get, "k")
+        expect_equal(len(mock.heads), 2)
+    with kv, patch("aryavarth._outage.sleep", None):
+        raises(aryavarth.Unavailable, kv.get, "k")
 
 
 def test_an_early_refusal_ends_an_endless_upload(connect, url):

@@ -12,7 +12,7 @@ from collections.abc import Callable, Iterable, Iterator
 from typing import Any
 
 from listener import Listener
-from nodes import Node
+from nodes import HOST, Node
 
 # Each gateway has its node below this path, which a client must therefore keep.
 PATH = "/store"
@@ -27,6 +27,8 @@ class Exchange(http.server.BaseHTTPRequestHandler):
     def serve(self) -> None:
         assert self.path.startswith(PATH + "/"), self.path
         gateway, step = self.server, forward
+        if self.connection in gateway.dead:
+            return drop(self)
         if self.path != PATH + "/livez":
             gateway.requests.append(f"{self.command} {self.path.removeprefix(PATH)}")
             gateway.times.append(time.monotonic())
@@ -68,12 +70,13 @@ Step = Callable[[Exchange], None]
 
 
 class Gateway(Listener):
-    def __init__(self, node: Node, script: Iterable[Step]) -> None:
-        super().__init__()
+    def __init__(self, node: Node, script: Iterable[Step], address: str = HOST + ":0") -> None:
         self.node, self.script, self.is_frozen = node, iter(script), False
-        self.url = f"http://{self.address}{PATH}"
+        self.dead: set[socket.socket] = set()  # closed, but the client learns it only on use
         self.requests: list[str] = []
         self.times: list[float] = []  # of the requests
+        super().__init__(address)  # last, because a client may be waiting for this address
+        self.url = f"http://{self.address}{PATH}"
 
     def serve(self, connection: socket.socket) -> None:
         with contextlib.suppress(http.client.IncompleteRead):

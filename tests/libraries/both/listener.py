@@ -10,10 +10,10 @@ from nodes import HOST, Node
 class Listener:
     """Calls `serve` for each connection, in a thread of its own."""
 
-    def __init__(self) -> None:
+    def __init__(self, address: str = HOST + ":0") -> None:
         self.sockets: list[socket.socket] = []
         self.accepted = 0
-        self.listener = socket.create_server((HOST, 0))
+        self.listener = socket.create_server((HOST, int(address.rpartition(":")[2])))
         self.address = f"{HOST}:{self.listener.getsockname()[1]}"
         threading.Thread(target=self.accept, daemon=True).start()
 

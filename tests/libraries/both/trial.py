@@ -15,7 +15,7 @@ from typing import Any
 import wire
 from failures import PATIENCE_SECONDS, expect_equal
 from gateway import Gateway, Step
-from nodes import PREFIX, Node, Reply
+from nodes import HOST, PREFIX, Node, Reply
 from remote import SECRET, Driver, Raised, Remote
 
 SEED = int(os.environ.get("ARYAVARTH_SEED") or random.randrange(2**32))
@@ -61,10 +61,11 @@ class Trial(contextlib.ExitStack):
     def all_clients(self) -> list[Remote]:
         return [self.connect(driver=driver) for driver in self.drivers]
 
-    def gateway(self, *script: Step, then: Step | None = None) -> Gateway:
+    def gateway(self, *script: Step, then: Step | None = None,
+                address: str = HOST + ":0") -> Gateway:
         """THEN takes all requests after SCRIPT. Needs the store PLAIN."""
         steps = itertools.chain(script, itertools.repeat(then) if then else ())
-        return self.enter_context(contextlib.closing(Gateway(self.nodes[0], steps)))
+        return self.enter_context(contextlib.closing(Gateway(self.nodes[0], steps, address)))
 
     def own_node(self, *options: str) -> Node:
         node = self.site.node(f"own-{next(serials)}", *options)
