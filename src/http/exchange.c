@@ -313,6 +313,8 @@ static enum MHD_Result handle_head(struct exchange *exchange, const char *method
 	if (exchange->shared->is_closing || request == NULL || !request->has_target)
 		return MHD_NO;
 	struct ary_call *call = &request->call;
+	atomic_store_explicit(&exchange->shared->requested_ms, exchange->shared->now_ms,
+			      memory_order_relaxed);
 	ary_call_init(call);
 	call->http_context = exchange;
 	call->spares = &request->spares;

@@ -67,11 +67,12 @@ struct ary_exchanges {
 	/* Bytes that each connection has for a request's head and its reply's head together. */
 	size_t room_bytes;
 	struct ary_deadlines deadlines;
-	uint64_t now_ns;    /* when this iteration of the event loop began */
-	uint64_t now_ms;    /* `now_ns` in milliseconds */
-	bool is_for_probes; /* this loop answers only health probes */
-	bool is_closing;    /* the loop ends: requests that have not begun are dropped */
-	bool has_changed;   /* connections may have opened or closed in this iteration */
+	uint64_t now_ns;	       /* when this iteration of the event loop began */
+	uint64_t now_ms;	       /* `now_ns` in milliseconds */
+	_Atomic uint64_t requested_ms; /* when the last request began; any thread may read it */
+	bool is_for_probes;	       /* this loop answers only health probes */
+	bool is_closing;	       /* the loop ends: requests that have not begun are dropped */
+	bool has_changed;	       /* connections may have opened or closed in this iteration */
 	/* A small value was read in this iteration of the event loop, so the replies to further
 	 * reads are batched (ary_finalize_defer). */
 	bool has_read_value;

@@ -394,6 +394,11 @@ void ary_loop_await_quiesced(struct ary_loop *loop)
 	ary_mutex_unlock(&loop->mutex);
 }
 
+uint64_t ary_loop_requested_ms(const struct ary_loop *loop)
+{
+	return atomic_load_explicit(&loop->exchanges.requested_ms, memory_order_relaxed);
+}
+
 void ary_loop_await_bodies(struct ary_loop *loop, uint64_t begin_ms, uint64_t end_ms)
 {
 	enum { STALL_MS = 2000 };

@@ -61,6 +61,9 @@ void ary_loop_turn(struct ary_loop *loop, int wait_ms_max);
 void ary_loop_quiesce(struct ary_loop *loop);
 void ary_loop_await_quiesced(struct ary_loop *loop);
 
+/* When the last request began at LOOP, by the monotonic clock. */
+uint64_t ary_loop_requested_ms(const struct ary_loop *loop);
+
 /* For a shutdown: waits until the request bodies that are arriving at LOOP are complete, and their
  * requests have replies. Gives up at END_MS (monotonic clock). Also gives up after two seconds in
  * which no body has made progress or waited for the store; these count from BEGIN_MS at the

@@ -206,6 +206,28 @@ void ary_server_quiesce(struct ary_server *server)
 	server->listen_fd = -1;
 }
 
+static bool is_quiet(const struct ary_server *server, uint64_t now_ms)
+{
+	enum { QUIET_MS = 100 };
+	uint64_t last_ms = 0;
+
+	for (unsigned i = 0; i < server->loop_count; i++)
+		last_ms = ary_max_u64(last_ms, ary_loop_requested_ms(server->loops[i]));
+	return now_ms >= last_ms + QUIET_MS || ary_budget_used(&server->slots.used) == 0;
+}
+
+void ary_server_await_quiet(struct ary_server *server, uint64_t timeout_ms)
+{
+	enum { WAIT_MS_MAX = 500, POLL_MS = 5 };
+	uint64_t now_ms = ary_monotonic_ms(ary_env_posix());
+	uint64_t end_ms = now_ms + ary_min_u64(timeout_ms, WAIT_MS_MAX);
+
+	while (now_ms < end_ms && !is_quiet(server, now_ms)) {
+		ary_thread_sleep(POLL_MS);
+		now_ms = ary_monotonic_ms(ary_env_posix());
+	}
+}
+
 void ary_server_await_bodies(struct ary_server *server, uint64_t timeout_ms)
 {
 	uint64_t begin_ms = ary_monotonic_ms(ary_env_posix());

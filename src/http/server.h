@@ -17,7 +17,7 @@
  *
  * Graceful shutdown:
  *   1. ary_server_quiesce: no new connections.
- *   2. ary_server_await_bodies: waits for the request bodies that clients are still sending.
+ *   2. ary_server_await_quiet and ary_server_await_bodies: wait for what clients still send.
  *   3. ary_replica_drain: waits until no request waits for a write any more.
  *   4. ary_server_drain: waits until the requests that have arrived are answered.
  *   5. ary_server_stop.
@@ -79,6 +79,10 @@ ARY_MUST_CHECK bool ary_server_set_ca(struct ary_server *server, struct ary_byte
 
 /* Accepts no further connection; requests on open ones are still answered. */
 void ary_server_quiesce(struct ary_server *server);
+
+/* Waits a moment, and at most TIMEOUT_MS, while clients still use their keep-alive connections. A
+ * response can announce the close. Without one, a write that is on its way has an unknown outcome. */
+void ary_server_await_quiet(struct ary_server *server, uint64_t timeout_ms);
 
 /* Waits at most TIMEOUT_MS until the request bodies that are still arriving are complete, and their
  * requests are answered. Does not wait for stalled bodies. */

@@ -12,12 +12,12 @@
 #include <string.h>
 
 #include "api/api.h"
-#include "api/message/await_data.h"
 #include "app/client/local.h"
 #include "app/command.h"
 #include "app/options/console.h"
 #include "app/options/secret_file.h"
 #include "app/options/served_options.h"
+#include "app/serve/announce.h"
 #include "app/serve/api_options.h"
 #include "app/serve/cache_options.h"
 #include "app/serve/certificate.h"
@@ -31,7 +31,6 @@
 #include "base/diag.h"
 #include "base/number.h"
 #include "cluster/replica.h"
-#include "env/sd_notify.h"
 #include "env/thread.h"
 #include "http/probe_port.h"
 #include "http/server.h"
@@ -286,34 +285,6 @@ static void open_store(void *context)
 	ary_signals_post(&serve->signals);
 }
 
-/* Lets systemd start the services that need this one. */
-static void notify_systemd(void)
-{
-	struct ary_error err;
-
-	if (ary_sd_notify("READY=1", &err) != ARY_OK)
-		ary_diag_failure(ARY_DIAG_WARN, "not_notified", &err);
-}
-
-static void log_serving(const struct serve *serve)
-{
-	char quoted[ARY_DIAG_QUOTED_BYTES];
-	struct ary_stats stats;
-
-	ary_store_stats(serve->store, &stats);
-	ary_cache_options_log(serve->config);
-	ary_diag(stats.recovered_torn_bytes > 0 ? ARY_DIAG_WARN : ARY_DIAG_INFO, "serving",
-		 "dir=%s keys=%" PRIu64 " logs=%" PRIu64 " records=%" PRIu64
-		 " torn_bytes_cut=%" PRIu64 " recovery_ms=%" PRIu64 " durability=%s",
-		 ary_diag_quote(serve->config->dir, quoted), stats.keys, stats.logs,
-		 stats.recovered_records, stats.recovered_torn_bytes, stats.recovery_ms,
-		 ary_durability_name(stats.durability));
-	if (ary_await_data_is_due(serve->api))
-		ary_diag(ARY_DIAG_WARN, "awaiting_data", "hint=\"%s\"",
-			 ary_await_data_hint(serve->api));
-	notify_systemd();
-}
-
 static enum ary_exit log_stopped(const struct serve *serve, bool closed)
 {
 	char quoted[ARY_DIAG_QUOTED_BYTES];
@@ -397,6 +368,10 @@ static enum ary_exit stop_serving(struct serve *serve)
 	struct ary_error err;
 	enum ary_status status;
 
+	/* A draining server closes connections. Their clients would reconnect into the backlog, which
+	 * the close of the listener resets. */
+	if (serve->config->shutdown_delay_ms == 0)
+		ary_server_quiesce(serve->server);
 	ary_api_set_draining(serve->api);
 	ary_signals_pause(&serve->signals, serve->config->shutdown_delay_ms);
 	uint64_t end_ms = ary_command_now_ms() + timeout_ms;
@@ -404,7 +379,8 @@ static enum ary_exit stop_serving(struct serve *serve)
 	 * request. Wait for request bodies before transferring leadership, because the upload of a
 	 * large value does not survive a leader change. */
 	ary_server_quiesce(serve->server);
-	ary_server_await_bodies(serve->server, timeout_ms);
+	ary_server_await_quiet(serve->server, timeout_ms);
+	ary_server_await_bodies(serve->server, ary_less_u64(end_ms, ary_command_now_ms()));
 	if (serve->cluster != NULL)
 		ary_cluster_transfer_leadership(serve->cluster,
 						ary_less_u64(end_ms, ary_command_now_ms()));
@@ -443,7 +419,7 @@ static enum ary_exit run_store(struct serve *serve)
 	}
 	/* A new cluster waits for its other nodes, and systemd must not wait for that. */
 	if (serve->cluster != NULL)
-		notify_systemd();
+		ary_announce_to_systemd();
 	if (ary_signals_wait(&serve->signals))
 		return stop_opening(serve);
 	ary_thread_join(&serve->opener);
@@ -454,7 +430,7 @@ static enum ary_exit run_store(struct serve *serve)
 				 ? ary_replica_clustered(serve->store, serve->cluster)
 				 : ary_replica_solo(serve->store);
 	ary_api_set_serving(serve->api, serve->replica);
-	log_serving(serve);
+	ary_announce_serving(serve->config, serve->api, serve->store);
 	bool is_signalled = false;
 	while (!is_signalled && !atomic_load(&serve->must_restart))
 		is_signalled = ary_signals_wait(&serve->signals);

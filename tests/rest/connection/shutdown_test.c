@@ -73,6 +73,27 @@ TEST(open_connections_do_not_delay_shutdown)
 	rest_end(rest);
 }
 
+/* A close would race with the client's next write, whose outcome would be unknown. */
+TEST(keep_alive_connection_in_use_stays_open_for_its_next_request)
+{
+	enum { QUIET_MS = 100, CLOCK_STEP_MS = 10 };
+	static const char ask[] = "GET /livez HTTP/1.1\r\nHost: h\r\n\r\n";
+	struct rest *rest = rest_start(NULL);
+	long long begin_ms = test_now_ms();
+	int fd = wire_open(rest->server->port);
+	struct wire_reply reply;
+
+	assert_true(wire_send(fd, ask, sizeof(ask) - 1));
+	assert_int_equal(wire_receive(fd, true, WIRE_TIMEOUT_MS, &reply), 200);
+	wire_reply_release(&reply);
+	server_terminate(rest->server);
+	assert_true(wire_is_closed_within(fd, WIRE_TIMEOUT_MS));
+	assert_true(test_now_ms() - begin_ms >= QUIET_MS - CLOCK_STEP_MS);
+	wire_close(fd);
+	assert_int_equal(server_wait(rest->server), 0);
+	rest_end(rest);
+}
+
 /* They leave with their bodies half sent; the time for requests under way is not for those. */
 TEST(abandoned_uploads_do_not_delay_shutdown)
 {
