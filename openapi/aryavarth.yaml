@@ -4602,7 +4602,7 @@ components:
       in: header
       description: |
         With `counter=json`, an increment that creates its key stores the type `application/json`, so that clients read
-        the counter as a number. An existing key keeps its type. A leader or shard of version 0.5.0 or earlier ignores it.
+        the counter as a number. An existing key keeps its type. Version 0.5.0 and earlier ignore it, also as a leader.
       schema:
         type: string
       example: counter=json
@@ -8027,6 +8027,7 @@ components:
           type: integer
           minimum: 0
           description: The position in the transaction of the change that the problem is about. The first one is 0.
+            If several conditions fail, it is the first of these changes.
         seq:
           type: integer
           minimum: 0
