@@ -81,7 +81,7 @@ ARY_MUST_CHECK bool ary_server_set_ca(struct ary_server *server, struct ary_byte
 void ary_server_quiesce(struct ary_server *server);
 
 /* Waits a moment, and at most TIMEOUT_MS, while clients still use their keep-alive connections. A
- * response can announce the close. Without one, a write that is on its way has an unknown outcome. */
+ * response can announce the close. Otherwise a write on its way has an unknown outcome. */
 void ary_server_await_quiet(struct ary_server *server, uint64_t timeout_ms);
 
 /* Waits at most TIMEOUT_MS until the request bodies that are still arriving are complete, and their

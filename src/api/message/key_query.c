@@ -31,7 +31,7 @@ static size_t count_keys(struct ary_bytes query)
 }
 
 /* Adds the key TEXT to QUERY. The key gets only its size, because the storage may still move.
- * IS_ENCODED: TEXT is base64url, as in /keys-b64/, or base64, in which responses write `key_b64`. */
+ * IS_ENCODED: TEXT is base64url, as in /keys-b64/, or base64, as in responses. */
 static enum ary_step add_key(struct ary_call *call, struct ary_bytes text, bool is_encoded,
 			     struct ary_key_query *query)
 {

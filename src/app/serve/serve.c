@@ -368,8 +368,8 @@ static enum ary_exit stop_serving(struct serve *serve)
 	struct ary_error err;
 	enum ary_status status;
 
-	/* A draining server closes connections. Their clients would reconnect into the backlog, which
-	 * the close of the listener resets. */
+	/* A draining server closes connections. Their clients would reconnect into the backlog,
+	 * which the close of the listener resets. */
 	if (serve->config->shutdown_delay_ms == 0)
 		ary_server_quiesce(serve->server);
 	ary_api_set_draining(serve->api);
