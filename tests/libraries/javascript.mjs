@@ -241,6 +241,8 @@ await check('a call waits neither for a certificate nor for a server never seen'
 
 await check('only a silence costs a ping, also for a new client on the same fetch', async () => {
   const clocks = [[Date, Date.now], [performance, performance.now]]
+  const setClock = (clock, value) =>
+    Object.defineProperty(clock, 'now', {value, configurable: true, writable: true})
   const paths = []
   let monotonicMs = performance.now(), wallMs = 0, blockedMs = 0
   const fetch = async url => {
@@ -249,8 +251,8 @@ await check('only a silence costs a ping, also for a new client on the same fetc
     return new Response('1')
   }
   try {
-    Date.now = () => wallMs
-    performance.now = () => monotonicMs
+    setClock(Date, () => wallMs)
+    setClock(performance, () => monotonicMs)
     const kv = clientOf(fetch)
     await kv.incr('k')
     await kv.incr('k')
@@ -261,7 +263,7 @@ await check('only a silence costs a ping, also for a new client on the same fetc
     blockedMs = 0
     await kv.incr('k')
   } finally {
-    for (const [clock, now] of clocks) clock.now = now
+    for (const [clock, now] of clocks) setClock(clock, now)
   }
   assert.deepEqual(paths, ['keys', 'keys', 'livez', 'keys', 'keys', 'livez', 'keys'])
 })
