@@ -72,8 +72,9 @@ class Lint:
             if not operation.get("tags") or not set(operation["tags"]) <= tags:
                 self.find(where, "has no tag, or one that is not described")
             forbidden = self.description.resolve(operation["responses"].get("403")) or {}
-            if method == "post" and "foreign-origin" not in forbidden.get("x-problems", []):
-                self.find(where, "lacks the problem foreign-origin, which every POST may get")
+            is_write = method == "post" and path != "/multiget"
+            if is_write and "foreign-origin" not in forbidden.get("x-problems", []):
+                self.find(where, "lacks the problem foreign-origin, which a POST may get")
             body = self.description.resolve(operation.get("requestBody"))
             if body:
                 self.check_content(where, body["content"])
