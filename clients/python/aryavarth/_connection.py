@@ -3,6 +3,7 @@
 
 Each has an httpx transport of its own, so that it can be aborted alone and never waits for a pool.
 httpx's `trace` extension reveals the socket, and whether a request was sent."""
+import functools
 import inspect
 import math
 import socket
@@ -18,7 +19,7 @@ import httpx
 
 from ._addresses import Address
 from ._errors import TooLarge
-from ._protocol import Reply, Request, parse_early_reply
+from ._protocol import CHANGES, Reply, Request, parse_early_reply
 from ._runtime import Job, Runtime, T, iterate, now
 from ._values import CHUNK_BYTES
 
@@ -26,6 +27,13 @@ from ._values import CHUNK_BYTES
 LIMITS = httpx.Limits(max_connections=None, max_keepalive_connections=1, keepalive_expiry=4)
 UNSENT_BYTES_MAX = 16384
 URL_BYTES_MAX = 65536  # of httpx
+BODY_METHODS = "POST", "PUT", "PATCH"
+
+
+@functools.lru_cache(maxsize=16)
+def _transaction_url(base: str) -> httpx.URL:
+    """httpx parses a URL slowly. Other URLs are not cached: they have keys, which may be secret."""
+    return httpx.URL(base + CHANGES)
 
 
 def is_network_error(error: BaseException) -> bool:
@@ -131,15 +139,23 @@ class Connection(ABC):
 
     def _build(self, request: Request, body: bytes | Iterator[bytes] | AsyncIterator[bytes],
                seconds: float, trace: object) -> httpx.Request:
-        url = self.address.base + request.target
-        if len(url) > URL_BYTES_MAX:
+        base, target = self.address.base, request.target
+        if len(base) + len(target) > URL_BYTES_MAX:
             raise TooLarge("the keys do not fit into a URL")
-        headers = {"user-agent": "aryavarth-python", **request.headers}
+        url = _transaction_url(base) if target == CHANGES else httpx.URL(base + target)
+        headers = {"Host": url.netloc.decode(), "user-agent": "aryavarth-python", **request.headers}
         if self.address.authorization:
             headers["authorization"] = self.address.authorization
         timeouts = {"connect": seconds, "write": seconds, "read": seconds}
-        return httpx.Request(request.method, url, headers=headers, content=body,
-                             extensions={"timeout": timeouts, "trace": trace})
+        extensions = {"timeout": timeouts, "trace": trace}
+        if not isinstance(body, bytes):
+            return httpx.Request(request.method, url, headers=headers, content=body,
+                                 extensions=extensions)
+        # With `stream`, httpx adds no header, and builds the request faster.
+        if body or request.method in BODY_METHODS:
+            headers["Content-Length"] = str(len(body))
+        return httpx.Request(request.method, url, headers=headers, stream=httpx.ByteStream(body),
+                             extensions=extensions)
 
     def _trace(self, event: str, info: dict[str, Any]) -> None:
         if event == "http11.send_request_headers.started":

@@ -21,6 +21,7 @@ Json = dict[str, Any]
 EPOCH = datetime.fromtimestamp(0, timezone.utc)
 MILLISECOND = timedelta(milliseconds=1)
 META = "aryavarth-meta-"
+CHANGES = "/changes"
 MISSING = ("key-not-found",)
 MULTI_GET = "/multiget"
 MULTI_GET_KEYS_MAX = 1000
@@ -28,6 +29,7 @@ MULTI_GET_KEYS_MAX = 1000
 TARGET_BYTES_MAX = 7 * 1024
 EVENTS: dict[str, Literal["set", "delete", "expire"]] = {
     "Set": "set", "Rm": "delete", "Expire": "expire"}
+NOT_PLAIN = re.compile(rb"[^\t\n\r -~]")
 # httpx or a gateway would normalize or refuse these paths.
 ODD_KEY = re.compile(r"(^|/)\.{0,2}(/|$)|[\x00-\x1f\\\udc80-\udcff]")
 
@@ -140,29 +142,43 @@ def put_request(change: Set, **query: object) -> Request:
 
 
 def _bytes_member(name: str, data: bytes) -> Json:
-    if re.search(rb"[^\t\n\r -~]", data):
+    if NOT_PLAIN.search(data):
         return {name + "_b64": base64.b64encode(data).decode()}
     return {name: data.decode()}
 
 
+def _key_member(key: str) -> Json:
+    """The usual key needs no encoding."""
+    if type(key) is str and key and key.isascii() and key.isprintable():
+        return {"key": key}
+    return _bytes_member("key", key_bytes(key))
+
+
 def change_json(change: Set | Delete | Check) -> Json:
+    if not isinstance(change, (Set, Delete, Check)):
+        raise TypeError("a transaction consists of Set, Delete and Check")
+    members = _key_member(change.key)
     if isinstance(change, Set):
         data, type = encode(change.value)
-        members = _bytes_member("value", data) | {
-            "cmd": "Set", "type": change.type or type, "meta": dict(change.meta or {}) or None,
-            "ttl": None if change.ttl == "none" else ttl_parameter(change.ttl)}
-    elif isinstance(change, (Delete, Check)):
-        members = {"cmd": "Rm" if isinstance(change, Delete) else "Check"}
+        members["cmd"], members["type"] = "Set", change.type or type
+        members |= _bytes_member("value", data)
+        if change.meta:
+            members["meta"] = dict(change.meta)
+        if change.meta or change.type:
+            encode([change.type, members.get("meta")])  # refuses what JSON would damage
+        if change.ttl not in (None, "none"):
+            members["ttl"] = ttl_parameter(change.ttl)
     else:
-        raise TypeError("a transaction consists of Set, Delete and Check")
+        members["cmd"] = "Rm" if isinstance(change, Delete) else "Check"
     if change.if_seq is not None:
         members["if_seq"] = integer("if_seq", change.if_seq, 0)
-    members |= _bytes_member("key", key_bytes(change.key))
-    return {name: value for name, value in members.items() if value is not None}
+    return members
 
 
 def transaction_request(changes: list[Json]) -> Request:
-    return Request("POST", "/changes", {"content-type": JSON}, encode(changes)[0])
+    """CHANGES are from `change_json`, which has checked them. `encode` would do so again."""
+    body = json.dumps(changes, separators=(",", ":"), check_circular=False)
+    return Request("POST", CHANGES, {"content-type": JSON}, body.encode())
 
 
 def multi_get_requests(keys: list[str]) -> tuple[Request, Request | None]:
