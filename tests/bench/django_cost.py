@@ -4,11 +4,13 @@
     django_cost.py set_many|delete_many URL REDIS-PORT KEY ROUNDS
 
 Prints "ROUND aryavarth|Redis MICROSECONDS" for each turn. Without arguments, prints versions."""
+import platform
 import sys
 import time
 from typing import Any
 
 import django
+import httpx
 import redis
 from django.conf import settings
 from django.core.cache import caches
@@ -16,8 +18,7 @@ from django.core.cache import caches
 CALLS = 20
 KEYS = 50
 WARM_UP_ROUNDS = 2
-REDIS_BACKEND = ("django.core.cache.backends.redis.RedisCache" if django.VERSION >= (4,)
-                 else "django_redis.cache.RedisCache")
+REDIS_BACKEND = "django.core.cache.backends.redis.RedisCache"
 
 
 def take_turn(cache: Any, call: str, data: dict[str, Any]) -> float:
@@ -54,4 +55,5 @@ def main(call: str, url: str, port: str, key: str, rounds: str) -> None:
 if len(sys.argv) > 1:
     main(*sys.argv[1:])
 else:
-    print(f"- Django {django.__version__}, redis-py {redis.__version__}, `{REDIS_BACKEND}`.")
+    print(f"- The rows for Django: Python {platform.python_version()}, "
+          f"Django {django.__version__}, httpx {httpx.__version__}, redis-py {redis.__version__}.")

@@ -4,10 +4,12 @@
 # The clients for JavaScript and Python: what a `get` costs beside the bare HTTP library, and
 # what Django's calls with many keys cost beside those of its backend for Redis.
 
-packages_of[clients]='nodejs python3-httpx python3-django python3-django-redis redis-server'
+packages_of[clients]='nodejs python3-httpx redis-server'
 client_key=session/42
 client_rounds_factor=3
 client_python=(env "PYTHONPATH=$root/clients/python" /usr/bin/python3 -B)
+# From conda-forge: Django has a backend for Redis since version 4, and Debian 12 has 3.2.
+django_packages=(python=3.13 django=5.2 httpx=0.28 redis-py=7)
 
 # measure_client CASE COMMAND...: the command takes all turns, so that it stays warm.
 measure_client() {
@@ -29,13 +31,22 @@ measure_clients() {
 }
 
 measure_django() {
-	local call
-	can_have Django python3-django python3-django-redis redis-server || return 0
+	local call dir=$tools/django
+	local cost=(env "PYTHONPATH=$root/clients/python" "$dir/bin/python" -Bs
+		"$here/django_cost.py")
+	is_wanted 'Django, set_many of 50 keys' || is_wanted 'Django, delete_many of 50 keys' ||
+		return 0
+	can_have Django redis-server || return 0
+	if ! "${cost[@]}" &>/dev/null &&
+		! micromamba create -qy -p "$dir" -c conda-forge "${django_packages[@]}" >&2; then
+		skip Django 'micromamba is missing, or could not install it'
+		return 0
+	fi
 	start_redis Redis
-	"${client_python[@]}" "$here/django_cost.py" >>"$work/about"
+	"${cost[@]}" >>"$work/about"
 	for call in set_many delete_many; do
-		measure_client "Django, $call of 50 keys" "${client_python[@]}" \
-			"$here/django_cost.py" "$call" "${url_of[first]}" "${url_of[Redis]##*:}"
+		measure_client "Django, $call of 50 keys" \
+			"${cost[@]}" "$call" "${url_of[first]}" "${url_of[Redis]##*:}"
 	done
 }
 
@@ -83,8 +94,10 @@ print_clients() {
 		and 100 in Python. There are $client_rounds_factor times as many rounds as in other
 		sections.
 
-		The rows for Django compare our cache backend with Django's own for Redis, or before
-		Django 4 with django-redis. Each value is a small dict, and a turn has 20 calls.
+		The rows for Django compare our cache backend with Django's own for Redis, without
+		hiredis. Each value is a small dict, and a turn has 20 calls. Only our server syncs
+		each write to disk. After the wait for a sync, the same code takes more processor
+		time. So these rows also depend on the disk, and on the machine's load.
 	END
 	begin_table 'us per call (ours / theirs)' aryavarth bare Redis
 	print_rows clients cost_cell
