@@ -101,7 +101,9 @@ def seconds(name: str, value: float | timedelta) -> float:
 
 
 def ttl_parameter(ttl: Ttl | None) -> int | str | None:
-    return ttl if ttl is None or isinstance(ttl, str) else math.ceil(seconds("ttl", ttl))
+    if ttl is None or isinstance(ttl, str) or (type(ttl) is int and ttl > 0):
+        return ttl
+    return math.ceil(seconds("ttl", ttl))
 
 
 def at_parameter(at: When | None) -> int | str | None:
