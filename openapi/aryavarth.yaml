@@ -1703,7 +1703,7 @@ paths:
         The same as the multi-get of `GET /keys`, with the keys in the body. It is a read: the token needs `get` for
         each key, it counts toward no write rate, and a shard sends it again to another node of the owner.
 
-        Version 0.5.0 and earlier respond with 404, also through a newer shard that proxies to them.
+        A server whose version lacks this path responds with 404, also through a shard that proxies to it.
       parameters:
         - $ref: '#/components/parameters/Include'
         - $ref: '#/components/parameters/Consistency'
@@ -4602,7 +4602,7 @@ components:
       in: header
       description: |
         With `counter=json`, an increment that creates its key stores the type `application/json`, so that clients read
-        the counter as a number. An existing key keeps its type. Version 0.5.0 and earlier ignore it, also as a leader.
+        the counter as a number. An existing key keeps its type. A server of an older version ignores it, also as a leader.
       schema:
         type: string
       example: counter=json

@@ -63,6 +63,7 @@ static const struct row {
 	{"post /keys-b64/{key64}", "/keys-b64/aW4vY291bnQ?incr", "waWA"},
 	{"patch /keys-b64/{key64}", "/keys-b64/aW4vY291bnQ?ttl=1h", "waWA"},
 	{"delete /keys-b64/{key64}", "/keys-b64/aW4vZ29uZQ", "waWA"},
+	{"post /multiget", "/multiget", "grwaRWA"},
 	{"get /changes", "/changes?prefix=in/", "rwaRWA"},
 	{"post /changes", "/changes", "waWA"},
 	{"get /stats", "/stats", "sRWA"},
@@ -254,6 +255,8 @@ static const char *body_of(const char *method, const char *path)
 		return "{\"moves/\":{\"state\":\"here\",\"to\":\"http://b.example\"}}";
 	if (strcmp(method, "put") == 0)
 		return "seen";
+	if (strcmp(path, "/multiget") == 0 && strcmp(method, "post") == 0)
+		return "[\"in/key\"]";
 	if (strcmp(method, "post") != 0 || strcmp(path, "/compact") == 0 ||
 	    strcmp(path, "/cluster") == 0 || strstr(path, "{key") != NULL)
 		return NULL;

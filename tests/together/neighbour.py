@@ -22,10 +22,12 @@ OPERATIONS = [
     for path, method, item, operation in DESCRIPTION.operations()]
 WEBDAV = [Operation(method, "/keys/{key}", {}) for method in ("PROPFIND", "MKCOL")]
 ABOUT_KEYS = [one for one in OPERATIONS
-              if one.path.startswith(("/keys", "/changes")) and one.method != "OPTIONS"]
+              if one.path.startswith(("/keys", "/changes", "/multiget"))
+              and one.method != "OPTIONS"]
 # A request for many keys has more ways to go wrong than one for a single key.
 WEIGHTS = {("GET", "/keys"): 8, ("DELETE", "/keys"): 2, ("GET", "/changes"): 5,
-           ("POST", "/changes"): 10, ("PUT", "/keys/{key}"): 4, ("POST", "/keys"): 2}
+           ("POST", "/changes"): 10, ("PUT", "/keys/{key}"): 4, ("POST", "/keys"): 2,
+           ("POST", "/multiget"): 3}
 # Any request may have these headers. The first five are those that shards send to each other.
 COMMON_HEADERS = (
     "Aryavarth-Permissions", "Aryavarth-Passes", "Aryavarth-Store", "Aryavarth-Store-Passes",
@@ -67,7 +69,7 @@ MANY_KEYS = 12
 
 # What a caller can find out by itself. NUMBERS are store IDs and the numbers of moves.
 Known = collections.namedtuple("Known", "revision time_ms numbers other_keys")
-# KEYS are those that the target names.
+# KEYS are those that the target or a multi-get names.
 Made = collections.namedtuple("Made", "operation request names keys")
 
 
@@ -267,6 +269,10 @@ class Neighbour:
         for name in [name for name in names if name in ("key", "key_b64")] * self.pick(1, 2):
             keys.append(self.key())
             pairs.append((name, keys[-1] if name == "key" else in_base64(keys[-1])))
+        if operation[:2] == ("POST", "/multiget"):
+            keys = [self.key() for _ in range(self.pick(1, 2, 3))]
+            body = json.dumps([self.pick(one, {"key": one}, {"key_b64": in_base64(one)})
+                               for one in keys]).encode()
         if "Aryavarth-Permissions" in fields and self.random.random() < 0.3:
             pairs.insert(0, ("limited", ""))
         target = target_of(operation.path, key, pairs).replace("?limited=&", "?limited&")
@@ -283,7 +289,8 @@ class Neighbour:
         query = [("incr", 1)] if "{key" in path and method == "POST" else []
         if path in ("/keys", "/changes") and "prefix" in operation.parameters:
             query = [("prefix", area.folder())]
-        body = json.dumps({"cmd": "Set", "key": key, "value": area.secret}).encode()
+        change = {"cmd": "Set", "key": key, "value": area.secret}
+        body = json.dumps([key] if path == "/multiget" else change).encode()
         has_body = method in ("PUT", "PATCH") or (method == "POST" and "{key" not in path)
         return Made(operation, Request(method, target_of(path, key, query), (),
                                        body if has_body else None), [], [])

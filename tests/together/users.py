@@ -130,7 +130,8 @@ class Users:
         failures += [501] * (made.operation in WEBDAV)
         if reply.status >= 500:
             reply.expect(*self.failures, *failures)
-        is_read = method in ("GET", "HEAD") and not names & {"at", "history"}
+        is_read = made.operation.path == "/multiget" or (
+            method in ("GET", "HEAD") and not names & {"at", "history"})
         is_allowed = all(map(caller.may_read if is_read else caller.may_write, made.keys))
         # Even a 404 or a 409 would tell something about a value.
         if method != "OPTIONS" and made.operation not in WEBDAV and (
