@@ -182,6 +182,10 @@ class AryavarthCache(BaseCache):  # type: ignore[misc]
         return "none" if timeout is None or timeout > _MAX_TTL else max(timeout, 0)
 
     def get(self, key: object, default: Any = None, version: int | None = None) -> Any:
+        if _is_session(key):
+            # The cookie shows that another worker has had an answer. Django would log its user out
+            # if a new worker did not wait for a restart.
+            self._client._cluster.outage.has_had_answer = True
         stored = None
         with self._store() as client:
             stored = client.get(self._key(key, version))

@@ -228,6 +228,17 @@ class IgnoreExceptions(Case):
         self.assertEqual(backend(IGNORE_EXCEPTIONS=True)._client._cluster.restart_seconds, 0)
         self.assertGreater(backend()._client._cluster.restart_seconds, 0)
 
+    def test_a_new_worker_waits_for_a_restart_only_to_read_a_session(self) -> None:
+        def restart(*_: object) -> None:
+            self.addCleanup(gateway.Gateway(NODE, [], self.gateway.address).close)
+
+        self.cache.set(SESSIONS[0], {"user": "ann"})
+        self.gateway.close()
+        worker = backend(self.gateway.url, timeout=PATIENCE_SECONDS + 1)  # a client of its own
+        with mock.patch("aryavarth._outage.sleep", side_effect=restart):
+            self.assertRaises(aryavarth.Unavailable, worker.get, "k")
+            self.assertEqual(worker.get(SESSIONS[0]), {"user": "ann"})
+
     def test_a_write_or_delete_of_a_session_raises(self) -> None:
         cache = self.ignoring(STOPPED)
         for key in SESSIONS:
