@@ -4,32 +4,13 @@
 import {backoff, now, sleep} from './clock.js'
 import {AryavarthError, PreconditionFailed, Unavailable} from './errors.js'
 import {keyOf, pathOf, queryOf} from './keys.js'
-import {entryOfItem, entryOfReply, foreignResponse} from './messages.js'
+import {entryOfItem, entryOfReply} from './messages.js'
 import {bytesOf, concat} from './values.js'
+import {linesOf} from './watch.js'
 
 /** @typedef {import('./failover.js').Failover} Failover */
 /** @typedef {Record<string, any>} Item */
 /** @typedef {{item: Item, bytes: Uint8Array}} Stored */
-
-/**
- * @param {import('./attempt.js').Reply} reply of the change feed
- * @returns {AsyncGenerator<Item>}
- */
-export async function* linesOf({attempt, headers}) {
-  const utf8 = new TextDecoder()
-  let rest = ''
-  try {
-    if (!headers.get('content-type')?.includes('json')) throw foreignResponse()
-    for (let chunk; (chunk = await attempt.read());) {
-      const texts = utf8.decode(chunk, {stream: true}).split('\n')
-      texts[0] = rest + texts[0]
-      rest = texts.pop() ?? ''
-      for (const text of texts.filter(Boolean)) yield JSON.parse(text)
-    }
-  } finally {
-    attempt.close()
-  }
-}
 
 /**
  * @param {import('./attempt.js').Reply} reply of the change feed

@@ -13,13 +13,11 @@ import {bytesOf, concat} from './values.js'
 const IDLE = 30
 
 /**
- * Yields the lines before each Mark. Lines without a Mark are dropped, and come again.
- * @param {import('./attempt.js').Reply} reply
- * @returns {AsyncGenerator<{batch: Line[], mark: Line}>}
+ * @param {import('./attempt.js').Reply} reply of the change feed
+ * @returns {AsyncGenerator<Line>}
  */
-async function* batchesOf({attempt, headers}) {
+export async function* linesOf({attempt, headers}) {
   const utf8 = new TextDecoder()
-  const batch = []
   let rest = ''
   try {
     if (!headers.get('content-type')?.includes('json')) throw foreignResponse()
@@ -27,14 +25,23 @@ async function* batchesOf({attempt, headers}) {
       const texts = utf8.decode(chunk, {stream: true}).split('\n')
       texts[0] = rest + texts[0]
       rest = texts.pop() ?? ''
-      for (const text of texts.filter(Boolean)) {
-        const line = JSON.parse(text)
-        if (line.cmd === 'Mark') yield {batch: batch.splice(0), mark: line}
-        else batch.push(line)
-      }
+      for (const text of texts.filter(Boolean)) yield JSON.parse(text)
     }
   } finally {
     attempt.close()
+  }
+}
+
+/**
+ * Yields the lines before each Mark. Lines without a Mark are dropped, and come again.
+ * @param {import('./attempt.js').Reply} reply
+ * @returns {AsyncGenerator<{batch: Line[], mark: Line}>}
+ */
+async function* batchesOf(reply) {
+  const batch = []
+  for await (const line of linesOf(reply)) {
+    if (line.cmd === 'Mark') yield {batch: batch.splice(0), mark: line}
+    else batch.push(line)
   }
 }
 
