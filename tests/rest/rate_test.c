@@ -299,6 +299,20 @@ TEST(user_whose_pending_uploads_fill_its_memory_quota_gets_429)
 	expect_last(open_as("ann", "PUT /keys/u/ann/k", AWAITS_BODY "9000000\r\n"), 100, "");
 }
 
+TEST(body_of_a_multi_get_counts_toward_the_user_memory_quota_until_its_response)
+{
+	static const char line[] = "POST /multiget?include=value";
+
+	body.size = 0;
+	assert_true(ary_buf_printf(&body, "%*s", MIB / 2, ""));
+	expect_last(send_as("ann", "PUT /keys/u/ann/k", "", ary_buf_view(&body)), 201, "");
+	body.size = 0;
+	assert_true(ary_buf_printf(&body, "%*s", 2 * MIB, "[\"u/ann/k\"]"));
+	expect_last(send_as("ann", line, "", ary_buf_view(&body)), 200, "\"size\":524288");
+	expect(open_as("bob", line, AWAITS_BODY "2097152\r\n"), 100, "");
+	expect_last(open_as("bob", line, AWAITS_BODY "65537\r\n"), 429, "2097152");
+}
+
 TEST(second_open_ndjson_upload_exceeds_the_user_memory_quota_with_429)
 {
 	(void)send_as("ann", "POST /changes", "Content-Length: 999\r\n",

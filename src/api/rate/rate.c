@@ -258,6 +258,9 @@ void ary_rate_take_response(struct ary_call *call)
 
 	if ((call->method != ARY_GET && !call->is_read_post) || response->status >= 300)
 		return;
+	/* The response replaces the body, which alone may have filled the user's share. */
+	if (call->is_read_post)
+		resize(&call->usage, call->usage.bytes, 0);
 	if (response->has_value)
 		bytes += ary_value_memory_bytes(&response->value);
 	(void)ary_rate_take_bytes(call, bytes);
