@@ -102,17 +102,27 @@ def downloads(site, cleanup):
 
 
 def proxied_watchers(site, cleanup):
-    """Each has buffers of its own for a change."""
+    """Each needs buffers of its own for a large change. Those that find no room are ended."""
+    def watch(count):
+        line = "GET /changes?prefix=far/&follow&after=now"
+        opened = (send_head(node, line) for _ in range(count))
+        return [client for client in opened if status_of(client) == 200]
+
+    def count_served(clients, end):
+        owner.ask("PUT", "/keys/far/news", b"v" * 50000 + end).expect(201, 204)
+        return sum(b"v" + end in read_until(client, b"v" + end) for client in clients)
+
     node, owner = Boxed(site, cleanup, "proxy", 64).serve(), site.node("owner").serve()
     node.move("far/", owner)
-    clients = []
-    for _ in range(600):
-        client = send_head(node, "GET /changes?prefix=far/&follow&after=now")
-        if status_of(client) == 200:
-            clients.append(client)
-    assert 200 < len(clients) < 600, len(clients)
-    owner.ask("PUT", "/keys/far/news", "v" * 50000 + "end").expect(201)
-    assert all(b"vend" in read_until(client, b"vend") for client in clients)
+    clients = watch(150)
+    expect_equal(count_served(clients, b"first"), 150)
+    clients += watch(500)
+    assert 300 < len(clients) < 650, len(clients)
+    assert count_served(clients, b"second") >= 32
+    for client in clients:
+        client.close()
+    wait_for("a watcher resumes", lambda: b"vsecond" in read_until(
+        send_head(node, "GET /changes?prefix=far/", {"Connection": "close"}), b"vsecond"))
     expect_equal(node.container.oom_kills(), 0)
 
 

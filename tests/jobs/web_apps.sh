@@ -44,6 +44,11 @@ install_apps() {
 	manual_block SESSION_ENGINE >app/manual_settings.py
 }
 
+# Not with `ask`, whose responses are checked against the store's API description.
+is_up() {
+	[[ $(command curl -qs -o /dev/null -w '%{http_code}' "$1/me") = 401 ]]
+}
+
 start_apps() {
 	local app
 	spawn express env -C app node server.js "$host" "${ports[express]}"
@@ -56,7 +61,7 @@ start_apps() {
 	at_exit '! has_failed || grep -v " connects$" "${!ports[@]}" | tail -n 100'
 	for app in "${!ports[@]}"; do
 		urls+=("http://$host:${ports[$app]}")
-		wait_seconds=120 wait_for ask 401 "${urls[-1]}/me"
+		wait_seconds=120 wait_for is_up "${urls[-1]}"
 	done
 }
 

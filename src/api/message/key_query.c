@@ -114,7 +114,7 @@ static enum ary_step read_body(struct ary_call *call, struct ary_key_query *out)
 	enum ary_step step = reserve_keys(call, ARY_MULTIGET_KEYS_MAX, out);
 
 	while (step == ARY_STEP_GO_ON) {
-		bool is_encoded;
+		bool is_encoded = false;
 		enum ary_status status = ary_key_array_next(&array, &text, &is_encoded, &err);
 
 		if (status == ARY_NOT_FOUND)
