@@ -192,12 +192,26 @@ enum ary_status ary_server_start(const struct ary_server_options *options, struc
 	return ARY_OK;
 }
 
+/* The close of a listener resets the connections in its backlog, whose clients may have sent a
+ * write already. The wait is bounded, because a successor may need the port. */
+static void drain_backlog(int listen_fd)
+{
+	enum { HANDSHAKE_MS = 10, WAIT_MS_MAX = 1000 };
+
+	if (!ary_net_refuse(listen_fd))
+		return;
+	ary_thread_sleep(HANDSHAKE_MS);
+	for (int ms = HANDSHAKE_MS; ms < WAIT_MS_MAX && ary_net_is_readable(listen_fd); ms++)
+		ary_thread_sleep(1);
+}
+
 void ary_server_quiesce(struct ary_server *server)
 {
 	if (server->listen_fd < 0)
 		return;
+	drain_backlog(server->listen_fd);
 	if (server->tls != NULL)
-		ary_tls_terminator_quiesce(server->tls);
+		ary_tls_terminator_stop_accepting(server->tls);
 	for (unsigned i = 0; i < server->loop_count; i++)
 		ary_loop_quiesce(server->loops[i]);
 	for (unsigned i = 0; i < server->loop_count; i++)
@@ -206,23 +220,27 @@ void ary_server_quiesce(struct ary_server *server)
 	server->listen_fd = -1;
 }
 
-static bool is_quiet(const struct ary_server *server, uint64_t now_ms)
+/* *LAST_MS is the last time that a connection was new, or had a request. */
+static bool is_quiet(const struct ary_server *server, uint64_t now_ms, uint64_t *last_ms)
 {
 	enum { QUIET_MS = 100 };
-	uint64_t last_ms = 0;
 
+	if (server->tls != NULL && ary_tls_terminator_has_handshakes(server->tls)) {
+		*last_ms = now_ms;
+		return false;
+	}
 	for (unsigned i = 0; i < server->loop_count; i++)
-		last_ms = ary_max_u64(last_ms, ary_loop_requested_ms(server->loops[i]));
-	return now_ms >= last_ms + QUIET_MS || ary_budget_used(&server->slots.used) == 0;
+		*last_ms = ary_max_u64(*last_ms, ary_loop_requested_ms(server->loops[i]));
+	return now_ms >= *last_ms + QUIET_MS || ary_acceptor_is_empty(server->acceptor);
 }
 
 void ary_server_await_quiet(struct ary_server *server, uint64_t timeout_ms)
 {
 	enum { WAIT_MS_MAX = 500, POLL_MS = 5 };
-	uint64_t now_ms = ary_monotonic_ms(ary_env_posix());
+	uint64_t now_ms = ary_monotonic_ms(ary_env_posix()), last_ms = now_ms;
 	uint64_t end_ms = now_ms + ary_min_u64(timeout_ms, WAIT_MS_MAX);
 
-	while (now_ms < end_ms && !is_quiet(server, now_ms)) {
+	while (now_ms < end_ms && !is_quiet(server, now_ms, &last_ms)) {
 		ary_thread_sleep(POLL_MS);
 		now_ms = ary_monotonic_ms(ary_env_posix());
 	}
@@ -259,6 +277,8 @@ void ary_server_stop(struct ary_server *server)
 	if (server == NULL)
 		return;
 	ary_server_quiesce(server);
+	if (server->tls != NULL)
+		ary_tls_terminator_quiesce(server->tls);
 	ary_api_cancel_reads(server->api);
 	if (server->upstream != NULL)
 		ary_upstream_cancel(server->upstream, true);

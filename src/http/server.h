@@ -77,11 +77,12 @@ void ary_server_set_credentials(struct ary_server *server, struct ary_tls_creden
 /* The proxy verifies other shards with the CAs in PEM, as ary_upstream_set_ca describes. */
 ARY_MUST_CHECK bool ary_server_set_ca(struct ary_server *server, struct ary_bytes pem);
 
-/* Accepts no further connection; requests on open ones are still answered. */
+/* Refuses new connections, accepts those in the backlog, and closes the port. Requests on open
+ * connections are still answered. */
 void ary_server_quiesce(struct ary_server *server);
 
-/* Waits a moment, and at most TIMEOUT_MS, while clients still use their keep-alive connections. A
- * response can announce the close. Otherwise a write on its way has an unknown outcome. */
+/* Waits a moment, and at most TIMEOUT_MS, while clients still use their connections. A response
+ * can announce the close. Otherwise a write on its way has an unknown outcome. */
 void ary_server_await_quiet(struct ary_server *server, uint64_t timeout_ms);
 
 /* Waits at most TIMEOUT_MS until the request bodies that are still arriving are complete, and their

@@ -4,6 +4,7 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -289,6 +290,14 @@ enum ary_status ary_net_accept(int listen_fd, int *fd_out)
 		return errno == EAGAIN || errno == EWOULDBLOCK ? ARY_NOT_FOUND : ARY_BUSY;
 	*fd_out = fd;
 	return ARY_OK;
+}
+
+/* No SYN matches a listener that is bound to an absent interface. */
+bool ary_net_refuse(int listen_fd)
+{
+	const int absent = INT_MAX;
+
+	return setsockopt(listen_fd, SOL_SOCKET, SO_BINDTOIFINDEX, &absent, sizeof(absent)) == 0;
 }
 
 void ary_net_close(int fd)

@@ -44,6 +44,10 @@ ARY_MUST_CHECK enum ary_status ary_net_listen_wildcard(uint16_t port, int *fd_ou
  * example because descriptors or memory are used up. */
 ARY_MUST_CHECK enum ary_status ary_net_accept(int listen_fd, int *fd_out);
 
+/* Makes LISTEN_FD refuse new connections, but keep its backlog and the handshakes in progress. A
+ * close would reset these. False: the kernel cannot do that, as Linux before 5.7. */
+ARY_MUST_CHECK bool ary_net_refuse(int listen_fd);
+
 void ary_net_close(int fd);
 
 /* Switches the accepted socket FD to blocking mode. */

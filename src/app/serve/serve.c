@@ -40,7 +40,7 @@
 
 enum {
 	/* How often to check whether another process has released the port or the directory. */
-	POLL_MS = 50,
+	POLL_MS = 25,
 	/* The minimum time that clients get at shutdown to read the last replies. */
 	LAST_REPLIES_MS = 1000,
 	/* Pause between retries while disk space, memory or descriptors are lacking. */
@@ -368,10 +368,6 @@ static enum ary_exit stop_serving(struct serve *serve)
 	struct ary_error err;
 	enum ary_status status;
 
-	/* A draining server closes connections. Their clients would reconnect into the backlog,
-	 * which the close of the listener resets. */
-	if (serve->config->shutdown_delay_ms == 0)
-		ary_server_quiesce(serve->server);
 	ary_api_set_draining(serve->api);
 	ary_signals_pause(&serve->signals, serve->config->shutdown_delay_ms);
 	uint64_t end_ms = ary_command_now_ms() + timeout_ms;

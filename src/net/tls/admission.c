@@ -45,7 +45,7 @@ static uint64_t total_of(const struct ary_tls_terminator *tls, enum ary_tls_stat
 void ary_tls_worker_update_listening(struct ary_tls_worker *worker)
 {
 	int fd = worker->tls->options.listen_fd;
-	bool listens = worker->tls->acceptor == worker && !worker->is_quiesced &&
+	bool listens = worker->tls->acceptor == worker && worker->phase == ARY_TLS_ACCEPTING &&
 		       worker->now_ms >= worker->listens_from_ms;
 
 	if (listens == worker->is_listening)

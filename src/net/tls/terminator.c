@@ -47,7 +47,7 @@ enum ary_status ary_tls_terminator_start(const struct ary_tls_terminator_options
 	tls->acceptor = &tls->workers[0];
 	tls->stop_ms = UINT64_MAX;
 	ary_mutex_init(&tls->mutex);
-	ary_cond_init(&tls->quiesced);
+	ary_cond_init(&tls->followed);
 	enum ary_status status = start_workers(tls, err);
 	if (status != ARY_OK) {
 		ary_tls_terminator_stop(tls, 0);
@@ -66,16 +66,39 @@ void ary_tls_terminator_set_credentials(struct ary_tls_terminator *tls,
 	ary_mutex_unlock(&tls->mutex);
 }
 
-void ary_tls_terminator_quiesce(struct ary_tls_terminator *tls)
+/* Returns when all workers are in PHASE. */
+static void enter_phase(struct ary_tls_terminator *tls, enum ary_tls_phase phase)
 {
-	tls->wants_quiesce = true;
+	if (tls->phase >= phase)
+		return;
+	tls->phase = phase;
 	wake_workers(tls);
 	ary_mutex_lock(&tls->mutex);
-	while (tls->quiesced_count < tls->worker_count)
-		ary_cond_wait(&tls->quiesced, &tls->mutex);
+	while (tls->followed_count < tls->worker_count)
+		ary_cond_wait(&tls->followed, &tls->mutex);
+	tls->followed_count = 0;
 	ary_mutex_unlock(&tls->mutex);
 	if (tls->options.backlog_ms != NULL)
 		*tls->options.backlog_ms = 0;
+}
+
+void ary_tls_terminator_stop_accepting(struct ary_tls_terminator *tls)
+{
+	enter_phase(tls, ARY_TLS_NOT_ACCEPTING);
+}
+
+bool ary_tls_terminator_has_handshakes(const struct ary_tls_terminator *tls)
+{
+	for (unsigned i = 0; i < tls->worker_count; i++) {
+		if (tls->workers[i].oldest_handshake != UINT64_MAX)
+			return true;
+	}
+	return false;
+}
+
+void ary_tls_terminator_quiesce(struct ary_tls_terminator *tls)
+{
+	enter_phase(tls, ARY_TLS_QUIESCED);
 }
 
 void ary_tls_terminator_stop(struct ary_tls_terminator *tls, uint64_t timeout_ms)
@@ -89,7 +112,7 @@ void ary_tls_terminator_stop(struct ary_tls_terminator *tls, uint64_t timeout_ms
 	for (unsigned i = 0; i < tls->worker_count; i++)
 		ary_tls_worker_release(&tls->workers[i]);
 	ary_tls_credentials_unref(tls->credentials);
-	ary_cond_release(&tls->quiesced);
+	ary_cond_release(&tls->followed);
 	ary_mutex_release(&tls->mutex);
 	free(tls);
 }

@@ -14,7 +14,7 @@
  * Each thread alternates between handshakes and open connections, so a burst of new clients does
  * not stall requests.
  *
- * Threads: start, quiesce and stop belong to one thread. */
+ * Threads: the start and the steps of a stop belong to one thread. */
 #ifndef ARY_NET_TLS_TERMINATOR_H
 #define ARY_NET_TLS_TERMINATOR_H
 
@@ -32,7 +32,7 @@ enum { ARY_TLS_SESSION_BYTES = 17 * 1024, ARY_TLS_CLOSING_BYTES = 2 * 1024 };
 struct ary_tls_terminator;
 
 struct ary_tls_terminator_options {
-	int listen_fd;				 /* borrowed until ary_tls_terminator_quiesce */
+	int listen_fd;				 /* borrowed while clients are accepted */
 	struct ary_tls_credentials *credentials; /* borrowed until start returns */
 	/* Hands FD, a non-blocking socket, to the server. Returns false if the server has no room
 	 * now; the caller then still owns FD. Called on one TLS thread at a time, until
@@ -67,6 +67,12 @@ ARY_MUST_CHECK enum ary_status ary_tls_terminator_start(
 /* New handshakes use CREDENTIALS (taken). Threads: any. */
 void ary_tls_terminator_set_credentials(struct ary_tls_terminator *tls,
 					struct ary_tls_credentials *credentials);
+
+/* Stops accepting clients. The handshakes in progress go on. */
+void ary_tls_terminator_stop_accepting(struct ary_tls_terminator *tls);
+
+/* A handshake counts until its connection was offered to the HTTP server. */
+bool ary_tls_terminator_has_handshakes(const struct ary_tls_terminator *tls);
 
 /* Stops accepting clients, and drops the connections that were not yet handed to the HTTP
  * server. */

@@ -18,6 +18,9 @@ struct ary_tls_list {
 	uint64_t timeout_ms; /* how long a connection may stay in this list; 0: no limit */
 };
 
+/* The steps of a graceful shutdown, in their order. */
+enum ary_tls_phase { ARY_TLS_ACCEPTING, ARY_TLS_NOT_ACCEPTING, ARY_TLS_QUIESCED };
+
 /* Other workers only read the atomic fields, and wake `poller`. */
 struct ary_tls_worker {
 	struct ary_tls_terminator *tls;
@@ -30,19 +33,19 @@ struct ary_tls_worker {
 	uint64_t now_ms;
 	uint64_t listens_from_ms;
 	bool is_listening;
-	bool is_quiesced;
+	enum ary_tls_phase phase;
 };
 
 struct ary_tls_terminator {
 	struct ary_tls_terminator_options options;
 	struct ary_tls_worker *_Atomic acceptor; /* the worker that accepts the next client */
 	uint64_t accepted_count;		 /* belongs to `acceptor` */
-	atomic_bool wants_quiesce;
+	_Atomic enum ary_tls_phase phase;	 /* the workers follow it */
 	_Atomic uint64_t stop_ms; /* when to drop the remaining connections; UINT64_MAX: never */
 
 	struct ary_mutex mutex; /* guards the next three fields, and calls of `options.take` */
-	struct ary_cond quiesced;
-	unsigned quiesced_count;
+	struct ary_cond followed;
+	unsigned followed_count;		 /* workers that have entered `phase` */
 	struct ary_tls_credentials *credentials; /* for new handshakes */
 
 	unsigned worker_count;

@@ -272,17 +272,19 @@ static void expire(struct ary_tls_worker *worker)
 	}
 }
 
-static void quiesce(struct ary_tls_worker *worker)
+static void follow_phase(struct ary_tls_worker *worker)
 {
 	struct ary_tls_terminator *tls = worker->tls;
 
-	worker->is_quiesced = true;
+	worker->phase = tls->phase;
 	ary_tls_worker_update_listening(worker);
-	drop_all(worker, ARY_TLS_HANDSHAKE);
-	drop_all(worker, ARY_TLS_READY);
+	if (worker->phase == ARY_TLS_QUIESCED) {
+		drop_all(worker, ARY_TLS_HANDSHAKE);
+		drop_all(worker, ARY_TLS_READY);
+	}
 	ary_mutex_lock(&tls->mutex);
-	tls->quiesced_count++;
-	ary_cond_signal(&tls->quiesced);
+	tls->followed_count++;
+	ary_cond_signal(&tls->followed);
 	ary_mutex_unlock(&tls->mutex);
 }
 
@@ -324,8 +326,8 @@ void ary_tls_worker_run(void *context)
 		size_t count =
 			ary_poller_wait(&worker->poller, wait_ms(worker), events, EVENTS_MAX);
 		worker->now_ms = ary_monotonic_ms(ary_env_posix());
-		if (worker->tls->wants_quiesce && !worker->is_quiesced)
-			quiesce(worker);
+		if (worker->phase != worker->tls->phase)
+			follow_phase(worker);
 		handle_events(worker, events, count);
 		open_ready(worker);
 		expire(worker);

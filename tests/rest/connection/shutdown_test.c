@@ -3,6 +3,7 @@
  * it acknowledged is there when it is started again; from the signal on it is not ready. Uploads
  * that are arriving then are finished. */
 /* Tier: tsan */
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -90,6 +91,33 @@ TEST(keep_alive_connection_in_use_stays_open_for_its_next_request)
 	assert_true(wire_is_closed_within(fd, WIRE_TIMEOUT_MS));
 	assert_true(test_now_ms() - begin_ms >= QUIET_MS - CLOCK_STEP_MS);
 	wire_close(fd);
+	assert_int_equal(server_wait(rest->server), 0);
+	rest_end(rest);
+}
+
+/* The close of the port would reset them, and each write would have an unknown outcome. */
+TEST(writes_in_the_listen_backlog_are_answered_at_shutdown)
+{
+	enum { CLIENTS = 100 };
+	static const char *const options[] = {"--threads", "1", NULL};
+	static const char put[] = "PUT /keys/k HTTP/1.1\r\nHost: h\r\nContent-Length: 1\r\n\r\nv";
+	struct rest *rest = rest_start(options);
+	int fds[CLIENTS];
+
+	assert_int_equal(kill(rest->server->pid, SIGSTOP), 0);
+	for (size_t i = 0; i < CLIENTS; i++) {
+		fds[i] = wire_open(rest->server->port);
+		assert_true(wire_send(fds[i], put, sizeof(put) - 1));
+	}
+	server_terminate(rest->server);
+	assert_int_equal(kill(rest->server->pid, SIGCONT), 0);
+	for (size_t i = 0; i < CLIENTS; i++) {
+		struct wire_reply reply;
+
+		assert_int_not_equal(wire_receive(fds[i], true, WIRE_TIMEOUT_MS, &reply), 0);
+		wire_reply_release(&reply);
+		wire_close(fds[i]);
+	}
 	assert_int_equal(server_wait(rest->server), 0);
 	rest_end(rest);
 }

@@ -174,6 +174,26 @@ TEST(listen_on_port_0_returns_a_working_port)
 	ary_net_close(fd);
 }
 
+TEST(refusing_listener_keeps_its_backlog)
+{
+	struct ary_address bound = {0};
+	int fd = listen_on("127.0.0.1", 0, &bound);
+	int early = connect_to(bound.port);
+	int late = socket(AF_INET, SOCK_STREAM, 0);
+	const struct sockaddr_in to = {.sin_family = AF_INET,
+				       .sin_port = htons(bound.port),
+				       .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+
+	if (!ary_net_refuse(fd))
+		test_skip_case("this kernel lacks SO_BINDTOIFINDEX");
+	assert_int_equal(connect(late, (const struct sockaddr *)&to, sizeof(to)), -1);
+	assert_int_equal(errno, ECONNREFUSED);
+	ary_net_close(accept_from(fd));
+	ary_net_close(late);
+	ary_net_close(early);
+	ary_net_close(fd);
+}
+
 TEST(listening_socket_is_nonblocking_and_close_on_exec)
 {
 	struct ary_address bound;

@@ -210,6 +210,25 @@ TEST(concurrent_handshakes_and_resumptions_survive_reloads)
 	gnutls_free(options.ticket.data);
 }
 
+/* With TLS 1.3, a client sends its request before the server has finished the handshake. */
+TEST(handshake_outlives_the_listener_until_the_quiesce)
+{
+	start(state, COUNT, NULL);
+	assert_false(ary_tls_terminator_has_handshakes(fixture->front));
+	int fd = wire_open(fixture->port);
+	for (int ms = 0; !ary_tls_terminator_has_handshakes(fixture->front); ms++) {
+		assert_true(ms < TLS_TIMEOUT_MS);
+		ary_thread_sleep(1);
+	}
+	ary_tls_terminator_stop_accepting(fixture->front);
+	assert_true(ary_tls_terminator_has_handshakes(fixture->front));
+	assert_false(ary_net_is_readable(fd));
+	ary_tls_terminator_quiesce(fixture->front);
+	assert_true(wire_is_closed_within(fd, TLS_TIMEOUT_MS));
+	assert_false(ary_tls_terminator_has_handshakes(fixture->front));
+	wire_close(fd);
+}
+
 TEST(shutdown_flushes_pending_response_bytes_on_every_tls_thread)
 {
 	char byte;
