@@ -238,9 +238,13 @@ class Retries {
       throw this.error()
     }
     const usual = backoff(this.#backoffs++)
-    // Most restarts take much less time than their Retry-After.
-    const pause = Math.max(...passing.map(({error}) =>
-      outage.hasHadAnswer && isRestarting(error) ? usual : error.retryAfter || usual))
+    // Most restarts take much less time than their Retry-After. But an early try may meet a
+    // gateway's 502, so it is only for a call that cannot wait that long.
+    const pause = Math.max(...passing.map(({error}) => {
+      const asked = error.retryAfter || usual
+      return outage.hasHadAnswer && isRestarting(error) && now() + asked >= this.#end
+        ? usual : asked
+    }))
     if (now() + pause >= this.#end) throw this.error()
     await sleep(pause, signal)
   }

@@ -61,14 +61,19 @@ class Retries:
         if self._cluster.restart_seconds or not is_restarting(error):
             self._is_temporary |= was_connected and is_temporary(error)
 
+    def _asked_pause(self, error: AryavarthError) -> float:
+        """Most restarts take much less time than their Retry-After. But an early try may meet a
+        gateway's 502, so it is only for a call that cannot wait that long."""
+        asked = error.retry_after or 0
+        tries_early = (self._cluster.outage.has_had_answer and is_restarting(error)
+                       and now() + asked >= self.end)
+        return 0 if tries_early else asked
+
     async def pause(self) -> None:
         """Waits for the next round of all addresses."""
         cluster, errors = self._cluster, self._latest.values()
         if self._is_temporary:
-            # Most restarts take much less time than their Retry-After.
-            pause = max([self._pause, *(
-                error.retry_after or 0 for error in errors
-                if not (cluster.outage.has_had_answer and is_restarting(error)))])
+            pause = max([self._pause, *map(self._asked_pause, errors)])
             if now() + pause >= self.end:
                 self.fail()
             self._pause = min(2 * self._pause, PAUSE_SECONDS_MAX)

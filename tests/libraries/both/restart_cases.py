@@ -66,13 +66,21 @@ def only_the_start_of_an_outage_is_awaited(t: Trial) -> None:
 
 
 @on(PLAIN)
-def a_restart_is_not_awaited_for_its_retry_after(t: Trial) -> None:
+def a_restart_is_polled_if_its_retry_after_exceeds_the_timeout(t: Trial) -> None:
     refusals = [problem(503, slug, retry_after=ENDLESS) for slug in ("shutting-down", "starting")]
     kv = t.connect(t.gateway(*refusals, forward, *refusals))
     for _ in refusals:
         with raises("Unavailable", retry_after=ENDLESS):
             kv.incr(t.key)
     same([kv.incr(t.key), kv.incr(t.key)], [1, 2])
+
+
+@on(PLAIN)
+def a_restart_is_awaited_for_a_retry_after_within_the_timeout(t: Trial) -> None:
+    """A gateway would answer an earlier try with 502, and the outcome would be unknown."""
+    kv = t.connect(gateway := t.gateway(forward, problem(503, "shutting-down", retry_after=1)))
+    same([kv.incr(t.key), kv.incr(t.key)], [1, 2])
+    assert gateway.times[2] - gateway.times[1] >= 0.99
 
 
 @on(PLAIN)
