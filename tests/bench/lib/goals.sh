@@ -33,7 +33,11 @@ print_read_goals() {
 	cost_goal 'GET 256 KB binary' nginx 2.0
 	cost_goal 'GET 4 MB binary' nginx 4.0
 	cost_goal 'HTTPS GET 256 KB binary' nginx 2.5
-	cost_goal 'multi-get of 100 keys' Redis 2.0
+	for kind in '' ', TTL and Origin'; do
+		cost_goal "hot GET 16 KB$kind" Redis 1.2
+		cost_goal "hot GET 60 KB$kind" Redis 1.05
+	done
+	cost_goal 'multi-get of 100 keys' Redis 1.5
 	cost_goal 'list of 100 keys, 996 prefixes' 11-prefixes 2.0
 	cost_goal 'count, 996 prefixes' 11-prefixes 2.0
 	cost_goal 'GET 100 B, proxied to its shard' direct 3.5
@@ -54,15 +58,16 @@ print_sync_goals() {
 	for case in "${sync_cases[@]}"; do
 		goal "$case: processor time / list" most 3 "$case" 'sync / list'
 	done
-	goal 'full backup: processor time / before' most 1.05 'full backup' 'cpu ms' before
+	goal "$gzip_case, compressed: bytes / list" most 3 "$gzip_case" 'compressed / list'
 }
 
-# These goals need --before.
-print_instruction_goals() {
-	local method
-	for method in GET 'uncached GET' PUT; do
-		goal "$method: own instructions / before" most 1.05 \
-			"$method" 'own instructions' before
+# With --before: no case may cost over 5 % more.
+print_regression_goals() {
+	local stat case
+	for stat in cpu 'cpu ms' 'cpu with compaction' sync list 'plain us' 'own instructions'; do
+		list_cases "$stat" "$kept"/*.samples | while read -r case; do
+			goal "$case: $stat / before" most 1.05 "$case" "$stat" before
+		done
 	done
 }
 
@@ -74,17 +79,17 @@ print_goals() {
 	cost_goal 'PUT 256 KB binary' Redis 1.3
 	goal 'PUT 100 B: requests a second / inline-sync' least 5 'PUT 100 B' rate inline-sync
 	goal 'PUT 100 B: requests a second / webdis' least 1.2 'PUT 100 B' rate webdis
+	cost_goal 'transaction of 100 keys' Redis 2.5
+	cost_goal 'transaction of 100 keys, with conditions' Redis 2.5
 	cost_goal 'import, compact lines' Redis 2.0
 	cost_goal 'import, spaced lines' Redis 2.0
 	cost_goal 'YCSB A, zipfian' Redis 1.5
 	goal 'one counter: increments a second / PUTs' least 0.7 'one counter' rate PUTs
-	if [[ ${shown[*]} = *before ]]; then
-		cost_goal 'PUT 100 B' before 1.05
-		cost_goal 'three nodes, PUT 100 B' before 1.05
-		cost_goal 'three nodes, GET 100 B' before 1.05
-	fi
 	goal 'p99 of a key in memory beside 16 cold readers, ms' most 1 'cold GET' 'warm p99'
 	goal 'cold GETs a second by 16 readers, on a disk of 1 ms' least 8,000 'cold GET' rate
+	# A tenth of 1,000 reads in series.
+	goal "${cold_page_cases[0]}, on a disk of 1 ms: ms" most 110 "${cold_page_cases[0]}" ms
+	cost_goal 'idle, a million keys' Redis 1.0
 	goal 'bytes of memory per key, beside its name' most 48 'keys without TTL' memory
 	goal 'bytes of memory per key with a TTL, beside its name' most 80 'keys with TTL' memory
 	goal 'MiB of anonymous memory for a value of 1 GiB' most 64 'one large value' peak
@@ -96,5 +101,5 @@ print_goals() {
 	print_sync_goals
 	print_search_goals
 	print_tail_goals
-	[[ ${shown[*]} != *before ]] || print_instruction_goals
+	print_regression_goals
 }

@@ -8,6 +8,7 @@
 declare -A command_of=([nginx]=nginx [redis-server]=redis-server [webdis]=webdis
 	[etcd-server]=etcd [valgrind]=valgrind [openssl]=openssl [e2fsprogs]=mkfs.ext4 [iproute2]=ip
 	[nftables]=nft [nodejs]=node)
+server_packages='nginx redis-server webdis etcd-server'
 policy=/usr/sbin/policy-rc.d
 made_policy=no
 as_root=()
@@ -23,6 +24,11 @@ is_installed() {
 	else
 		command -v "${command_of[$1]}" >/dev/null
 	fi
+}
+
+# Whether --no-peers leaves out package $1.
+is_left_out() {
+	[[ $with_peers = no && " $server_packages " = *" $1 "* ]]
 }
 
 # Packages of servers start them at once; Debian's way to prevent that is a file that says no.
@@ -43,7 +49,7 @@ get_peers() {
 	local package
 	command -v apt-get >/dev/null || return 0
 	for package; do
-		is_installed "$package" && continue
+		is_installed "$package" || is_left_out "$package" && continue
 		forbid_services
 		need_packages "$package" || say "$package could not be installed"
 	done
@@ -55,6 +61,7 @@ can_have() {
 	local what=$1 package
 	shift
 	for package; do
+		! is_left_out "$package" || return 1
 		is_installed "$package" && continue
 		skip "$what" "$package is not installed"
 		return 1

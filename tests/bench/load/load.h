@@ -13,8 +13,8 @@ enum { LOAD_CONNECTIONS_MAX = 1000 };
 
 /* main.c explains each setting. */
 struct load_settings {
-	const char *protocol, *prefix, *kind, *distribution, *token, *tokens;
-	uint64_t port, tls, keys, users, bytes, ttl;
+	const char *protocol, *prefix, *kind, *distribution, *token, *tokens, *origin;
+	uint64_t port, tls, keys, users, bytes, ttl, page;
 	uint64_t connections, ms, writes, pause_us, rate, seed, timing;
 };
 

@@ -17,13 +17,15 @@
  * A SETTING is NAME=VALUE, and the last one of a name counts:
  *   protocol      http, bare, resp, http-incr, resp-incr, webdis, etcd; for `print` also lines;
  *                 http-shared, which reads key 0 with the token of each key;
- *                 http-multiget, resp-multiget, http-list and http-count, which lists.c explains
+ *                 and those for many keys, which lists.c explains
  *   port, tls, token    where the server is; tls=1 for HTTPS; a bearer token
+ *   origin        each HTTP request has this Origin, and its response must allow that origin
  *   tokens        a file with a token in each line: key N is PREFIX/N/doc, with the Nth token
  *   prefix, keys  the keys are PREFIX/123/0456123, up to ten million
  *   users         key N is PREFIX/USER/N instead, where USER is N modulo this number
  *   kind, bytes   the values are json, hindi or binary, of 32 bytes or more
  *   ttl           of writes, in seconds
+ *   page          how many keys a list, a multi-get or a transaction has
  *   distribution  uniform or zipfian; seed chooses the sequence
  *   writes        percent of the requests
  *   rate          for `open`: requests a second; reads and writes have `connections` each
@@ -52,6 +54,7 @@ struct load_settings load_settings = {
 	.distribution = "uniform",
 	.keys = 1,
 	.bytes = 100,
+	.page = 100,
 	.connections = 64,
 	.ms = 1000,
 };
@@ -62,18 +65,20 @@ static const struct setting {
 	uint64_t *number;
 	uint64_t min, max;
 } settings[] = {
-	{"protocol", &load_settings.protocol, NULL, 1, 16},
+	{"protocol", &load_settings.protocol, NULL, 1, 32},
 	{"prefix", &load_settings.prefix, NULL, 1, 32},
 	{"kind", &load_settings.kind, NULL, 1, 16},
 	{"distribution", &load_settings.distribution, NULL, 1, 16},
 	{"token", &load_settings.token, NULL, 1, 1024},
 	{"tokens", &load_settings.tokens, NULL, 1, 4096},
+	{"origin", &load_settings.origin, NULL, 1, 256},
 	{"port", NULL, &load_settings.port, 1, 65535},
 	{"tls", NULL, &load_settings.tls, 0, 1},
 	{"keys", NULL, &load_settings.keys, 1, 10000000},
 	{"users", NULL, &load_settings.users, 1, 10000000},
 	{"bytes", NULL, &load_settings.bytes, 32, 1 << 26},
 	{"ttl", NULL, &load_settings.ttl, 0, UINT32_MAX},
+	{"page", NULL, &load_settings.page, 1, 1000},
 	{"connections", NULL, &load_settings.connections, 1, LOAD_CONNECTIONS_MAX},
 	{"ms", NULL, &load_settings.ms, 1, 3600000},
 	{"writes", NULL, &load_settings.writes, 0, 100},

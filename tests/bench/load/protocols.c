@@ -49,11 +49,23 @@ void load_add_head(struct load_exchange *exchange, size_t body_size)
 	load_add(exchange, " HTTP/1.1\r\nHost: 127.0.0.1\r\n");
 	if (load_token(exchange->key) != NULL)
 		load_add(exchange, "Authorization: Bearer %s\r\n", load_token(exchange->key));
+	if (load_settings.origin != NULL)
+		load_add(exchange, "Origin: %s\r\n", load_settings.origin);
 	if (exchange->is_write && load_settings.timing > 0)
 		load_add(exchange, "Prefer: server-timing\r\n");
 	if (body_size > 0)
 		load_add(exchange, "Content-Length: %zu\r\n", body_size);
 	load_add(exchange, "\r\n");
+}
+
+static bool allows_origin(const char *head, size_t size)
+{
+	static char field[LOAD_HEAD_BYTES_MAX];
+
+	if (field[0] == '\0')
+		snprintf(field, sizeof(field), "\r\nAccess-Control-Allow-Origin: %s\r\n",
+			 load_settings.origin);
+	return memmem(head, size, field, strlen(field)) != NULL;
 }
 
 bool load_parse_http(const struct load_exchange *exchange, struct load_http_reply *reply)
@@ -70,6 +82,8 @@ bool load_parse_http(const struct load_exchange *exchange, struct load_http_repl
 	reply->status = strtol(exchange->reply + strlen("HTTP/1.1"), NULL, 10);
 	length = memmem(exchange->reply, head_size, field, strlen(field));
 	load_expect(exchange, reply->status == 204 || (reply->status / 100 == 2 && length != NULL));
+	if (load_settings.origin != NULL)
+		load_expect(exchange, allows_origin(exchange->reply, head_size));
 	reply->size = length != NULL ? strtoul(length + strlen(field), NULL, 10) : 0;
 	return exchange->reply_size >= head_size + reply->size;
 }

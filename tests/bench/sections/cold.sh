@@ -5,6 +5,7 @@
 
 packages_of[cold]='libfuse3-dev e2fsprogs'
 cold_case='cold GET'
+cold_page_cases=('cold list of 1,000 keys' 'cold multi-get of 100 keys' 'cold first sync')
 loop_device=
 cgroups=()
 
@@ -129,6 +130,35 @@ take_cold_turn() {
 	sample "$case" "$name" 'warm p99' "$p99_us / 1000"
 }
 
+# take_cold_page_turn CASE SERVER PROTOCOL PAGE: one request at a time. Each case has its own seeds,
+# or it would begin with keys that the last case has left in the page cache.
+take_cold_page_turn() {
+	local reads
+	local -A settings_of=([$2]="${settings_of[$2]} protocol=$3")
+	count_disk_reads
+	reads=$disk_reads
+	take_turn "$1" "$2" "${cold_data[@]}" connections=1 "page=$4" "seed=$((round * $4))"
+	count_disk_reads
+	sample "$1" "$2" ms "$took_us / 1000 / $requests"
+	sample "$1" "$2" 'disk reads' "($disk_reads - $reads) / $requests"
+}
+
+# take_cold_sync_turn CASE SERVER: one first sync of a thousandth of the keys.
+take_cold_sync_turn() {
+	local folder=$((round * 37 % 1000)) prefix reads used_us
+	local keys_of_user=$(((keys / 2 - folder + 999) / 1000))
+	printf -v prefix user/%03d/ "$folder"
+	count_disk_reads
+	reads=$disk_reads
+	count_cpu "$2" fetch "$2" "changes?prefix=$prefix" "$work/feeds"
+	count_disk_reads
+	sample "$1" "$2" cpu "$used_us"
+	sample "$1" "$2" ms "$fetched_seconds * 1000"
+	sample "$1" "$2" 'disk reads' "$disk_reads - $reads"
+	fetch "$2" "keys?prefix=$prefix&include=value&limit=1000" "$work/lists"
+	check_syncs "$2" 1
+}
+
 section_cold() {
 	local name cold_data=(bytes=1024 "keys=$((keys / 2))")
 	can_have 'the section' libfuse3-dev e2fsprogs || return 0
@@ -147,6 +177,9 @@ section_cold() {
 		done
 		measure_slow_disk
 		in_rounds take_cold_turn "$cold_case" "${ours[*]}"
+		in_rounds take_cold_page_turn "${cold_page_cases[0]}" "${ours[*]}" http-range 1000
+		in_rounds take_cold_page_turn "${cold_page_cases[1]}" "${ours[*]}" http-multiget 100
+		in_rounds take_cold_sync_turn "${cold_page_cases[2]}" "${ours[*]}"
 	fi
 }
 
@@ -171,4 +204,15 @@ print_cold() {
 	stat_row 'key in memory, beside the cold readers: p50, ms' "$case" 'warm p50'
 	stat_row 'key in memory, beside the cold readers: p99, ms' "$case" 'warm p99'
 	stat_row 'key in memory, alone: p99, ms' "$case" 'warm p99 alone'
+	paragraph <<-'END'
+		In the same store, one client asks for many keys, one request at a time. The list
+		starts at a random key, and has no values. The first sync is of a prefix with 500
+		keys.
+	END
+	begin_table '' "${shown[@]}"
+	for case in "${cold_page_cases[@]}"; do
+		stat_row "$case: elapsed time, ms" "$case" ms
+		stat_row '... processor time, us' "$case" cpu
+		stat_row '... disk reads' "$case" 'disk reads'
+	done
 }

@@ -49,7 +49,6 @@ section_https() {
 print_https_goals() {
 	goal 'HTTPS, four loops: % of the TLS work in the busiest thread' most 35 \
 		'HTTPS GET 100 B, four loops' 'busiest share'
-	cost_goal 'HTTPS GET 100 B, one loop' before 1.05
 }
 
 print_https() {

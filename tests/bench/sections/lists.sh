@@ -1,22 +1,23 @@
 # SPDX-License-Identifier: MIT
 # shellcheck shell=bash
 # shellcheck disable=SC2034,SC2154 # the parts set variables for each other
-# Requests for many keys: a multi-get, and a list and a count on a shard with many prefixes.
+# Requests for many keys: multi-gets, lists and transactions, and a shard with many prefixes.
 
 packages_of[lists]='redis-server'
 
-measure_multiget() {
-	local case='multi-get of 100 keys' servers="${ours[*]} Redis" name
-	is_wanted "$case" || return 0
-	start_ours
-	start_redis Redis
+# compare_pages CASE OUR-PROTOCOL [REDIS-PROTOCOL]: `load` puts the protocol of a server last.
+compare_pages() {
+	local servers="${ours[*]} ${3:+Redis}" set=("keys=$keys" connections=16) name
+	is_wanted "$1" || return 0
+	start_ours --compact-stale-bytes 0
+	[[ -z ${3-} ]] || start_redis Redis "${redis_durable[@]}" "${redis_no_rewrite[@]}"
 	fill_all "$servers" "keys=$keys"
 	for name in "${ours[@]}"; do
-		settings_of[$name]+=' protocol=http-multiget'
+		settings_of[$name]+=" protocol=$2"
 	done
-	settings_of[Redis]+=' protocol=resp-multiget'
-	warm_up "$servers" "keys=$keys" connections=16
-	compare "$case" "$servers" "keys=$keys" connections=16
+	settings_of[Redis]+=" protocol=${3-}"
+	warm_up "$servers" "${set[@]}"
+	compare "$1" "$servers" "${set[@]}"
 	stop_servers
 }
 
@@ -71,18 +72,26 @@ measure_prefixes() {
 }
 
 section_lists() {
-	measure_multiget
+	compare_pages 'multi-get of 100 keys' http-multiget resp-multiget
+	compare_pages 'list of 100 keys with values' http-range-values
+	compare_pages 'transaction of 100 keys' http-batch resp-batch
+	compare_pages 'transaction of 100 keys, with conditions' http-batch-checked resp-batch
 	measure_prefixes
 }
 
 print_lists() {
 	paragraph <<-'END'
-		## Multi-get, lists and counts (`lists`)
+		## Multi-gets, lists and transactions (`lists`)
 
-		16 connections. A multi-get reads 100 values of 100 B, uniformly from a million.
-		Redis gets `MGET` with as many keys, so the ratio is also that per key. The list and
-		the count ask a shard with 100,000 keys and 996 prefixes in its placement map.
-		`11-prefixes` is Aryavarth with a small map. The count finds 100 keys.
+		16 connections ask for 100 values of 100 B at once, uniformly from a million. The
+		servers are as in `durable`. Redis gets `MGET` or `MSET` with as many keys, so the
+		ratio is also that per key. The list starts at a random key. The transaction with
+		conditions has ten `Check`s, and a TTL and a type for each value. Redis gets a plain
+		`MSET` there too.
+
+		The last two rows ask a shard with 100,000 keys and 996 prefixes in its placement
+		map. `11-prefixes` is Aryavarth with a small map. That list is the first page,
+		without values. The count finds 100 keys.
 	END
 	print_costs lists Redis 11-prefixes
 }

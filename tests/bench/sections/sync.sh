@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: MIT
 # shellcheck shell=bash
 # shellcheck disable=SC2034,SC2154 # the parts set variables for each other
-# The first sync of a small prefix beside a list of its keys, as the store grows; a full backup.
+# The first sync of a small prefix beside a list of its keys, as the store grows; its bytes with
+# and without compression; a full backup.
 
 packages_of[sync]=
 keys_of_user=20
 sync_cases=('first sync, 100,000 keys' 'first sync, a million keys' 'first sync, 10 million keys')
+gzip_case='first sync of 1,000 keys'
 syncs_max=200              # in a turn
 declare -A syncs_of=()     # server -> how many fit into a turn
 
@@ -16,6 +18,15 @@ ask_for_users() {
 	run_client "$4" curl -sSf --fail-early --noproxy '*' -H 'Connection: close' \
 		"${url_of[$1]}/${2}prefix=user/[$first-$((first + $3 - 1))]/" ||
 		fail_showing "$4" "$1 did not answer as it should"
+}
+
+# fetch SERVER PATH OUT CURL-ARGUMENT...: sets $fetched_seconds, and $fetched_bytes to the size of
+# the body as it was sent.
+fetch() {
+	run_client "$work/fetched" curl -sSf --noproxy '*' -o "$3" "${@:4}" \
+		-w '%{time_total} %{size_download}\n' "${url_of[$1]}/$2" ||
+		fail_showing "$work/fetched" "$1 did not answer as it should"
+	read -r fetched_seconds fetched_bytes <"$work/fetched"
 }
 
 # check_syncs SERVER COUNT: the feeds have what the first COUNT lists have.
@@ -97,8 +108,35 @@ measure_store() {
 	stop_servers
 }
 
+# take_gzip_turn CASE SERVER: all requests accept gzip, as a browser's do.
+take_gzip_turn() {
+	local gzip=(--compressed -H 'Accept-Encoding: gzip') list_bytes form used_us
+	local -A accept=([plain]='*/*' [compressed]='*/*;compress=allowed')
+	fetch "$2" 'keys?prefix=user/&include=value&limit=1000' "$work/lists" "${gzip[@]}"
+	list_bytes=$fetched_bytes
+	for form in plain compressed; do
+		count_cpu "$2" fetch "$2" 'changes?prefix=user/' "$work/feeds" "${gzip[@]}" \
+			-H "Accept: ${accept[$form]}"
+		check_syncs "$2" 1
+		sample "$1" "$2" "$form bytes" "$fetched_bytes"
+		sample "$1" "$2" "$form us" "$used_us"
+	done
+	sample "$1" "$2" 'list bytes' "$list_bytes"
+	sample "$1" "$2" 'compressed / list' "$fetched_bytes / $list_bytes"
+}
+
+measure_gzip() {
+	local keys_of_user=1000
+	is_wanted "$gzip_case" || return 0
+	start_ours
+	fill_all "${ours[*]}" "keys=$keys_of_user"
+	in_rounds take_gzip_turn "$gzip_case" "${ours[*]}"
+	stop_servers
+}
+
 section_sync() {
 	local wait_seconds=600
+	measure_gzip
 	measure_store $((keys / 10)) "${sync_cases[0]}"
 	measure_store "$keys" "${sync_cases[1]}" 'full backup'
 	measure_store $((keys * 10)) "${sync_cases[2]}"
@@ -122,4 +160,15 @@ print_sync() {
 	done
 	stat_row 'full backup, a million keys, ms' 'full backup' 'cpu ms'
 	stat_row '... elapsed time, ms' 'full backup' ms
+	paragraph <<-'END'
+		The next first sync has 1,000 JSON values of 100 B. All requests have
+		`Accept-Encoding: gzip`. A feed is compressed only if `Accept` also has the
+		parameter `compress=allowed`.
+	END
+	begin_table '' "${shown[@]}"
+	stat_row 'first sync, bytes' "$gzip_case" 'plain bytes'
+	stat_row '... processor time, us' "$gzip_case" 'plain us'
+	stat_row 'first sync with `compress=allowed`, bytes' "$gzip_case" 'compressed bytes'
+	stat_row '... processor time, us' "$gzip_case" 'compressed us'
+	stat_row 'list of the same values, bytes' "$gzip_case" 'list bytes'
 }

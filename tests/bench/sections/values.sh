@@ -25,9 +25,10 @@ start_nginx_for() {
 
 # compare_gets CASE 'PEER...' KEYS SETTING...
 compare_gets() {
-	local case=$1 peers=$2 set=("keys=$3" "${@:4}")
+	local case=$1 peers=$2 set=("keys=$3" "${@:4}") options=()
 	is_wanted "$case" || return 0
-	start_ours
+	[[ ! ${set[*]} =~ origin=([^ ]+) ]] || options=(--cors-origin "${BASH_REMATCH[1]}")
+	start_ours "${options[@]}"
 	[[ $peers != *nginx* ]] || start_nginx_for "$3"
 	start_redis Redis
 	fill_all "${ours[*]} nginx Redis" "${set[@]}"
