@@ -39,6 +39,7 @@ sed -n '/<!-- figures: begin -->/,/<!-- figures: end -->/p' "$top/README.md" | g
 report=$top/docs/reference/BENCHMARKS.md
 while IFS='|' read -r _ request rate times; do
 	name=$(awk -F'|' -v rate="$rate(" 'index($3, rate) == 1 { print $2; exit }' "$report")
+	[ "$rate" != ' - ' ] || name=' idle, [^|]*'
 	times=$(grep -o ' [0-9][0-9.,]* ' <<<"$times" | sed 's/$/.*/' | tr -d '\n')
 	check "the report has README.md's figures for$request" grep -q "^|$name|$times" "$report"
 done < <(tail -n +3 figures)
