@@ -104,9 +104,8 @@ static const struct ary_help_topic topics[] = {
 	    "FILE'.\n" },
 	{ ARY_FOR_IMPORT, "Change lines that take several times as long",
 	  "A line with an unknown field, or with the command as its only member.\n"
-	  "A ttl, expires or if_seq that is not a plain integer.\n"
-	  "A meta that is not compact, with sorted names in lower case.\n"
-	  "A \\u0000, or an escape in base64 or in a field's name.\n" },
+	  "A JSON number with a fraction or an exponent.\n"
+	  "A \\u0000, or an escape in a field's name.\n" },
 	{ ARY_FOR_IMPORT, "Files and pipes",
 	  "An import of files is idempotent, so it is retried when the server is busy or "
 	    "restarts.\n"

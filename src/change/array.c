@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "change/fields.h"
+#include "change/plain_line.h"
 
 #define NAME_OF(name, bytes_max) #name,
 
@@ -24,14 +25,6 @@ static const char *const members[] = {
 
 enum { COMMON_COUNT = 4, MEMBER_COUNT = sizeof(members) / sizeof(members[0]) };
 
-static const char *const commands[] = {
-	[ARY_CHANGE_SET] = "Set",
-	[ARY_CHANGE_RM] = "Rm",
-	[ARY_CHANGE_CHECK] = "Check",
-};
-
-enum { COMMAND_COUNT = sizeof(commands) / sizeof(commands[0]) };
-
 /* Skips white space, and returns the byte after it; 0: the text ends. */
 static uint8_t peek(struct ary_bytes *text)
 {
@@ -44,14 +37,8 @@ static enum ary_status read_command(const struct ary_fields *fields, enum ary_ch
 	struct ary_bytes name;
 	enum ary_status status = ary_fields_string(fields, "cmd", &name);
 
-	if (status != ARY_OK)
+	if (status != ARY_OK || ary_change_find_batch_command(name, out))
 		return status;
-	for (unsigned i = 0; i < COMMAND_COUNT; i++) {
-		if (ary_bytes_equal(name, ary_bytes_of(commands[i]))) {
-			*out = (enum ary_change_op)i;
-			return ARY_OK;
-		}
-	}
 	return ary_fields_refuse(fields, "cmd", "is neither Set, Rm nor Check");
 }
 
@@ -87,6 +74,26 @@ static enum ary_status read_change(const struct ary_fields *fields, struct ary_c
 	return status == ARY_OK ? ary_change_read(fields, op, out) : status;
 }
 
+enum ary_status ary_plain_line_take_json(struct ary_bytes *rest, struct ary_buf *scratch,
+					 struct ary_change *out, struct ary_error *err)
+{
+	struct ary_fields fields = {.scratch = scratch,
+				    .err = err,
+				    .is_change = true,
+				    .allow_nul = true};
+	json_t *root = NULL;
+	size_t size = 0;
+	enum ary_status status = ary_fields_parse_first(*rest, &fields, &root, &size);
+
+	if (status != ARY_OK)
+		return status;
+	status = json_is_object(root) ? read_change(&fields, out)
+				      : ary_fail(err, ARY_CORRUPT, "not a JSON object");
+	json_decref(root);
+	*rest = ary_bytes_skip(*rest, size);
+	return status;
+}
+
 /* Goes to the next change: past the bracket that opens the array, or past a comma. */
 static enum ary_status go_to_next(struct ary_change_array *array, bool *end_out,
 				  struct ary_error *err)
@@ -116,22 +123,11 @@ static enum ary_status go_to_next(struct ary_change_array *array, bool *end_out,
 enum ary_status ary_change_array_next(struct ary_change_array *array, struct ary_change *out,
 				      bool *end_out, struct ary_error *err)
 {
-	struct ary_fields fields = {.scratch = array->scratch,
-				    .err = err,
-				    .is_change = true,
-				    .allow_nul = true};
 	enum ary_status status = go_to_next(array, end_out, err);
-	json_t *root = NULL;
-	size_t size = 0;
 
-	if (status != ARY_OK || *end_out)
+	if (status != ARY_OK || *end_out || ary_plain_line_take(&array->rest, array->scratch, out))
 		return status;
-	status = ary_fields_parse_first(array->rest, &fields, &root, &size);
-	if (status != ARY_OK)
-		return status;
-	status = json_is_object(root) ? read_change(&fields, out)
-				      : ary_fail(err, ARY_CORRUPT, "not a JSON object");
-	json_decref(root);
-	array->rest = ary_bytes_skip(array->rest, size);
-	return status;
+	if (array->discard_unused != NULL)
+		array->discard_unused(array->scratch);
+	return ary_plain_line_take_json(&array->rest, array->scratch, out, err);
 }

@@ -6,8 +6,8 @@
  * Each element has the same fields as a line of an import (change.h). Unknown fields are refused,
  * because a mistyped `if_seq` must not be ignored.
  *
- * Threads: all functions here work on the caller's own memory. jansson holds only one change in
- * memory at a time. */
+ * Threads: all functions here work on the caller's own memory. Limits: an element that takes the
+ * slow path (plain_line.h) is also in jansson's memory, while it is parsed. */
 #ifndef ARY_CHANGE_ARRAY_H
 #define ARY_CHANGE_ARRAY_H
 
@@ -17,7 +17,10 @@
 struct ary_change_array {
 	struct ary_bytes rest;	 /* set by the caller to the whole text; borrowed */
 	struct ary_buf *scratch; /* set by the caller; at least as large as the text */
-	bool has_begun;		 /* private */
+	/* Optional: called before the slow path. The fast path may have written to the unused part
+	 * of SCRATCH, and jansson will need as much memory twice. */
+	void (*discard_unused)(struct ary_buf *scratch);
+	bool has_begun; /* private */
 };
 
 /* Parses the next change, whose views borrow from `scratch`. Sets *END_OUT if there are no more

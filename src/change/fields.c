@@ -27,6 +27,23 @@ bool ary_change_find_command(struct ary_bytes name, enum ary_change_op *out)
 	return false;
 }
 
+bool ary_change_find_batch_command(struct ary_bytes name, enum ary_change_op *out)
+{
+	static const char *const names[] = {
+		[ARY_CHANGE_SET] = "Set",
+		[ARY_CHANGE_RM] = "Rm",
+		[ARY_CHANGE_CHECK] = "Check",
+	};
+
+	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+		if (ary_bytes_equal(name, ary_bytes_of(names[i]))) {
+			*out = (enum ary_change_op)i;
+			return true;
+		}
+	}
+	return false;
+}
+
 /* Reads `ttl`: a number of seconds, or a duration string such as "15m". */
 static enum ary_status read_ttl(const struct ary_fields *fields, uint64_t *out)
 {
@@ -68,8 +85,14 @@ static enum ary_status read_set(const struct ary_fields *fields, struct ary_chan
 	return status;
 }
 
-/* Reads `if_seq`, the revision that the key must have. It may also be a string: an ETag with or
- * without its quotes, as scripts copy it from a response into JSON. */
+bool ary_change_parse_etag(struct ary_bytes tag, uint64_t *out)
+{
+	if (!ary_etag_unquote(&tag) && ary_bytes_start_with(tag, ary_bytes_of("W/")))
+		tag = ary_bytes_skip(tag, 2);
+	return ary_etag_read(tag, out);
+}
+
+/* Reads `if_seq`, the revision that the key must have: a number, or a string with an ETag. */
 static enum ary_status read_if_seq(const struct ary_fields *fields, uint64_t *out)
 {
 	struct ary_bytes tag;
@@ -77,12 +100,9 @@ static enum ary_status read_if_seq(const struct ary_fields *fields, uint64_t *ou
 	if (!json_is_string(json_object_get(fields->object, "if_seq")))
 		return ary_fields_number(fields, "if_seq", 0, out);
 	enum ary_status status = ary_fields_string(fields, "if_seq", &tag);
-	if (status != ARY_OK)
+	if (status != ARY_OK || ary_change_parse_etag(tag, out))
 		return status;
-	if (!ary_etag_unquote(&tag) && ary_bytes_start_with(tag, ary_bytes_of("W/")))
-		tag = ary_bytes_skip(tag, 2);
-	return ary_etag_read(tag, out) ? ARY_OK
-				       : ary_fields_refuse(fields, "if_seq", "is not an ETag");
+	return ary_fields_refuse(fields, "if_seq", "is not an ETag");
 }
 
 enum ary_status ary_change_read(const struct ary_fields *fields, enum ary_change_op op,

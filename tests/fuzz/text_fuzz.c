@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: importing any bytes is safe, and gives the same changes at any chunk size and on both
- * paths of the decoder.
+ * paths of the decoder. Reading the bytes as a batch is safe too, and both paths agree.
  *
  * The first byte says how long the chunks are; the rest is the text. */
 /* Tier: asan */
 #include <string.h>
 
+#include "change/array.h"
 #include "change/change.h"
 #include "change/object_splitter.h"
 #include "change/transcode.h"
@@ -67,6 +68,32 @@ static void decode(struct ary_bytes text, struct ary_buf *line, struct ary_buf *
 	enum ary_status status = ary_change_decode(ary_buf_view(line), scratch, &foreign, &err);
 	ARY_CHECK(status == ARY_OK || err.text[0] != '\0');
 	(void)change_paths_check(ary_buf_view(line));
+	(void)change_paths_check_element(text);
+}
+
+/* Reads TEXT as the array of a batch, and compares the paths at each element. */
+static void decode_batch(struct ary_bytes text)
+{
+	struct ary_buf scratch = {0};
+	struct ary_change_array array = {.rest = text, .scratch = &scratch};
+	struct ary_error err = {.text = ""};
+	enum ary_status status = ARY_OK;
+	bool has_ended = false;
+
+	ARY_CHECK(ary_buf_reserve(&scratch, text.size));
+	const size_t capacity = scratch.capacity;
+	while (status == ARY_OK && !has_ended) {
+		const struct ary_bytes separated = ary_bytes_skip_space(array.rest);
+		struct ary_change change;
+
+		if (separated.size > 1)
+			(void)change_paths_check_element(ary_bytes_skip(separated, 1));
+		status = ary_change_array_next(&array, &change, &has_ended, &err);
+		ARY_CHECK(scratch.capacity == capacity);
+		ARY_CHECK(scratch.size <= text.size - array.rest.size);
+	}
+	ARY_CHECK(status == ARY_OK || err.text[0] != '\0');
+	ary_buf_release(&scratch);
 }
 
 /* Converted as a whole file, INPUT must become TEXT if it is UTF-16, and else stay unchanged. */
@@ -92,6 +119,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	ARY_CHECK(recode(input, chunk, &other) == status);
 	ARY_CHECK(status != ARY_OK || ary_bytes_equal(ary_buf_view(&text), ary_buf_view(&other)));
 	check_whole(input, ary_buf_view(&text), status);
+	decode_batch(input);
 	struct ary_bytes rest = ary_buf_view(&text);
 	while (rest.size > 0) {
 		struct ary_object_scan whole, cut;

@@ -3,7 +3,9 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
+#include "base/alloc.h"
 #include "base/check.h"
 #include "change/plain_line.h"
 
@@ -23,6 +25,12 @@ static bool are_same(struct ary_change *a, struct ary_change *b)
 	       a->large.count == b->large.count && a->expired == b->expired;
 }
 
+static void disagree(struct ary_bytes text)
+{
+	fprintf(stderr, "the paths disagree: %.*s\n", (int)text.size, (const char *)text.data);
+	abort();
+}
+
 bool change_paths_check(struct ary_bytes line)
 {
 	struct ary_buf fast_scratch = {0}, slow_scratch = {0};
@@ -35,11 +43,42 @@ bool change_paths_check(struct ary_bytes line)
 
 	ARY_CHECK(fast_scratch.capacity == capacity);
 	if (is_fast && (ary_plain_line_decode_json(line, &slow_scratch, &slow, NULL) != ARY_OK ||
-			!are_same(&fast, &slow))) {
-		fprintf(stderr, "the paths disagree: %.*s\n", (int)line.size,
-			(const char *)line.data);
-		abort();
-	}
+			!are_same(&fast, &slow)))
+		disagree(line);
+	ary_buf_release(&fast_scratch);
+	ary_buf_release(&slow_scratch);
+	return is_fast;
+}
+
+/* Returns a buffer that earlier elements have used, with exactly ROOM bytes left. */
+static struct ary_buf used_scratch(size_t room)
+{
+	enum { USED_BYTES = 3 };
+
+	return (struct ary_buf){.data = ary_alloc(USED_BYTES + room),
+				.size = USED_BYTES,
+				.capacity = USED_BYTES + room};
+}
+
+bool change_paths_check_element(struct ary_bytes text)
+{
+	struct ary_buf fast_scratch = used_scratch(text.size);
+	struct ary_buf slow_scratch = used_scratch(text.size);
+	uint8_t *body = memcpy(ary_alloc(text.size), text.data, text.size);
+	struct ary_bytes fast_rest = {body, text.size}, slow_rest = text;
+	struct ary_change fast, slow;
+	bool is_fast = ary_plain_line_take(&fast_rest, &fast_scratch, &fast);
+
+	/* A server frees the body before the commit. */
+	memset(body, 0, text.size);
+	free(body);
+	if (is_fast &&
+	    (ary_plain_line_take_json(&slow_rest, &slow_scratch, &slow, NULL) != ARY_OK ||
+	     !are_same(&fast, &slow)))
+		disagree(text);
+	if (fast_rest.size != slow_rest.size || fast_scratch.size != slow_scratch.size ||
+	    fast_scratch.capacity != slow_scratch.capacity)
+		disagree(text);
 	ary_buf_release(&fast_scratch);
 	ary_buf_release(&slow_scratch);
 	return is_fast;

@@ -147,8 +147,8 @@ static enum ary_step recharge(struct ary_call *call, uint64_t work_bytes)
 		       : ary_problem_respond(call, ARY_PROBLEM_TOO_MANY_BYTES, "%s", err.text);
 }
 
-/* Charges the parsing of the next changes. One string may be all that is left, and jansson holds it
- * twice. */
+/* Charges the parsing of the next changes. One string may be all that is left, and jansson may hold
+ * it twice. */
 static enum ary_step charge_parsing(struct ary_call *call)
 {
 	const struct batch *batch = call->work;
@@ -356,10 +356,12 @@ static bool append_seqs(const struct ary_write *first, struct ary_buf *out)
 
 	for (const struct ary_write *write = first; write != NULL && done;
 	     write = write->batch_next) {
-		const char *comma = write->batch_next != NULL ? "," : "";
+		uint8_t text[ARY_U64_DIGITS_MAX + 1] = "null";
+		size_t size = write->seq > 0 ? ary_format_u64(write->seq, text) : strlen("null");
 
-		done = write->seq > 0 ? ary_buf_printf(out, "%" PRIu64 "%s", write->seq, comma)
-				      : ary_buf_printf(out, "null%s", comma);
+		if (write->batch_next != NULL)
+			text[size++] = ',';
+		done = ary_buf_append(out, (struct ary_bytes){text, size});
 	}
 	return done && ary_buf_append(out, ary_bytes_of("]}\n"));
 }
@@ -405,6 +407,11 @@ static void parse_step(struct ary_call *call)
 		(void)ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
 }
 
+static void discard_unused(struct ary_buf *scratch)
+{
+	ary_pages_discard(scratch->data + scratch->size, scratch->capacity - scratch->size);
+}
+
 enum ary_step ary_batch_begin(struct ary_api *api, struct ary_call *call)
 {
 	struct batch *batch = ary_try_alloc_zeroed(sizeof(*batch));
@@ -424,10 +431,11 @@ enum ary_step ary_batch_begin(struct ary_api *api, struct ary_call *call)
 		return step;
 	if (!ary_buf_reserve(&batch->scratch, call->body.size))
 		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
-	/* `scratch` fills in charged steps, each after jansson has freed as much. Until then,
-	 * jansson needs the room. */
-	if (call->body.size > ARY_PRESSURE_BLOCK_BYTES && ary_pressure_applies())
-		ary_pages_discard(batch->scratch.data, batch->scratch.capacity);
+	/* `scratch` fills in charged steps. Until then, jansson may need the room. */
+	if (call->body.size > ARY_PRESSURE_BLOCK_BYTES && ary_pressure_applies()) {
+		discard_unused(&batch->scratch);
+		batch->text.discard_unused = discard_unused;
+	}
 	parse_step(call);
 	return call->response.status != 0 ? ARY_STEP_RESPOND : ARY_STEP_PARK;
 }

@@ -535,7 +535,7 @@ TEST(decode_and_encode_out_of_memory_leave_their_output_unchanged)
 TEST(out_of_memory_is_never_reported_as_corruption)
 {
 	static const char *const texts[] = {
-		"{\"cmd\":\"Set\",\"key\":\"k\",\"value_b64\":\"gIE=\",\"ttl\":\"1m\"}\n",
+		"{\"cmd\":\"Set\",\"k\\u0065y\":\"k\",\"value_b64\":\"gIE=\",\"ttl\":\"1m\"}\n",
 		"{\"Set\":{\"key\":\"k\\u00e9\",\"value\":\"v\"}}\n",
 		"{\"cmd\":\"rm\",\"key\":\"k\",\"more\":[1,2.5,null,{\"a\":true}]}\n",
 	};
