@@ -90,9 +90,9 @@ static enum MHD_Result reply(struct exchange *exchange)
 			 ary_finalize_response(exchange->shared, exchange->request));
 	if (call->response.is_cached)
 		return ary_reply_queue_cached(exchange->connection, &call->response,
-					      exchange->request->cached);
+					      &exchange->request->lookup);
 	return ary_reply_queue(exchange->connection, &call->response, flight_bytes,
-			       exchange->shared->replies,
+			       &exchange->request->lookup,
 			       (struct ary_reply_progress){begin_part, &exchange->shared->waiters,
 							   exchange, wait_for_part, end_wait,
 							   end_stream, exchange->shared->api});
@@ -133,6 +133,8 @@ static enum MHD_Result park(struct exchange *exchange, enum state state)
 		exchange->waiter.kind = state == STATE_PARKED ? ARY_WAIT_STEP : ARY_WAIT_CHUNK;
 	if (exchange->slot.is_waiter)
 		exchange->waiter.is_paced = ary_slots_follow_memory(exchange->shared->slots.all);
+	/* A long poll would keep the value that it did not want in memory. */
+	ary_reply_cache_unref(&exchange->request->lookup);
 	exchange->state = state;
 	ary_deadline_clear(&exchange->shared->deadlines, &exchange->deadline);
 	call->wake = wake;
@@ -296,12 +298,21 @@ static enum MHD_Result admit(struct exchange *exchange, enum ary_step step)
 	return MHD_YES;
 }
 
-static bool find_cached(struct ary_call *call, uint64_t seq, uint64_t now_ms)
+static const struct ary_value *find_value(void *context, uint64_t seq)
 {
-	struct exchange *exchange = call->http_context;
+	struct exchange *exchange = context;
 
-	return ary_finalize_find_cached(exchange->shared, exchange->request, seq, now_ms);
+	return ary_reply_cache_find(exchange->shared->replies, seq, &exchange->request->lookup);
 }
+
+static bool has_head(void *context, uint64_t seq, uint32_t variant)
+{
+	struct exchange *exchange = context;
+
+	return ary_finalize_has_head(exchange->shared, exchange->request, seq, variant);
+}
+
+static const struct ary_call_cache reply_cache = {find_value, has_head};
 
 static enum MHD_Result handle_head(struct exchange *exchange, const char *method,
 				   const char *version)
@@ -320,7 +331,7 @@ static enum MHD_Result handle_head(struct exchange *exchange, const char *method
 	call->spares = &request->spares;
 	call->queue = &exchange->shared->queue;
 	atomic_init(&call->client_fd, exchange->deadline.fd);
-	call->find_cached = find_cached;
+	call->cache = &reply_cache;
 	call->await_key = exchange->shared->watchers != NULL ? await_key : NULL;
 	request->has_call = true;
 	request->accepts_chunked = strcmp(version, MHD_HTTP_VERSION_1_0) != 0;

@@ -36,10 +36,8 @@ static void account(struct ary_exchanges *shared, struct ary_http_request *reque
 		ary_access_log_add(shared->access_log, &request->call, outcome);
 }
 
-static uint64_t body_bytes(const struct ary_exchanges *shared, const struct ary_call *call)
+static uint64_t body_bytes(const struct ary_call *call)
 {
-	if (call->response.is_cached)
-		return ary_reply_cache_body_bytes(shared->replies, call->response.value_seq);
 	return ary_reply_is_size_only(call) ? 0 : call->response.body.size;
 }
 
@@ -47,7 +45,7 @@ uint64_t ary_finalize_count(struct ary_exchanges *shared, struct ary_http_reques
 {
 	struct ary_outcome outcome = {
 		.status = request->call.response.status,
-		.bytes = body_bytes(shared, &request->call),
+		.bytes = body_bytes(&request->call),
 	};
 
 	account(shared, request, &outcome);
@@ -58,6 +56,7 @@ void ary_finalize_end(struct ary_exchanges *shared, struct ary_http_request *req
 {
 	struct ary_outcome outcome = {.status = ARY_STATUS_CLIENT_GONE};
 
+	ary_reply_cache_unref(&request->lookup);
 	if (request->is_charged)
 		ary_reply_discharge(&request->call.response, ary_api_flight_bytes(shared->api));
 	if (request->is_counted)
@@ -102,15 +101,15 @@ static void check_header_space(struct ary_exchanges *shared, struct ary_http_req
 		ary_finalize_refuse_head(shared, request);
 }
 
-bool ary_finalize_find_cached(const struct ary_exchanges *shared, struct ary_http_request *request,
-			      uint64_t seq, uint64_t now_ms)
+bool ary_finalize_has_head(const struct ary_exchanges *shared,
+			   const struct ary_http_request *request, uint64_t seq, uint32_t variant)
 {
-	/* A cached reply lacks `Connection: close`. */
+	/* A cached head lacks `Connection: close`. */
 	if (ary_slots_are_crowded(shared->slots.all) ||
-	    request->room_bytes < ARY_REPLY_CACHE_ENTRY_BYTES_MAX + ARY_HEADER_SPACE_LIBRARY_BYTES)
+	    request->room_bytes < ARY_REPLY_CACHE_HEAD_BYTES_MAX + ARY_HEADER_SPACE_LIBRARY_BYTES)
 		return false;
-	request->cached = ary_reply_cache_find(shared->replies, seq, now_ms);
-	return request->cached != NULL;
+	return ary_reply_cache_value(&request->lookup, seq) != NULL &&
+	       ary_reply_cache_find_head(&request->lookup, variant) != NULL;
 }
 
 /* Only a reply with a small value is deferred. Its value is not yet charged to the memory budget,
@@ -141,6 +140,9 @@ uint64_t ary_finalize_response(struct ary_exchanges *shared, struct ary_http_req
 		if (ary_slots_are_crowded(shared->slots.all))
 			call->response.close = true;
 		check_header_space(shared, request);
+		if (call->response.has_value)
+			ary_reply_cache_offer(shared->replies, &request->lookup,
+					      &call->response.value);
 		if (ary_reply_is_size_only(call))
 			ary_reply_drop_body(&call->response);
 		if (!ary_reply_charge(&call->response, ary_call_is_read(call), flight_bytes)) {
@@ -148,6 +150,8 @@ uint64_t ary_finalize_response(struct ary_exchanges *shared, struct ary_http_req
 			ARY_CHECK(ary_reply_charge(&call->response, false, flight_bytes));
 		}
 		request->is_charged = true;
+		if (!call->response.has_value)
+			ary_reply_cache_unref(&request->lookup);
 	}
 	return ary_finalize_count(shared, request);
 }

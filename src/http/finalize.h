@@ -21,9 +21,9 @@ ARY_MUST_CHECK bool ary_finalize_trailers(const struct ary_exchanges *shared,
 /* Refuses REQUEST, whose head leaves no room for the head of the reply. */
 void ary_finalize_refuse_head(struct ary_exchanges *shared, struct ary_http_request *request);
 
-/* Looks up the reply to REQUEST in the reply cache. Implements `find_cached` of struct ary_call. */
-bool ary_finalize_find_cached(const struct ary_exchanges *shared, struct ary_http_request *request,
-			      uint64_t seq, uint64_t now_ms);
+/* Implements `has_head` of struct ary_call_cache. */
+bool ary_finalize_has_head(const struct ary_exchanges *shared,
+			   const struct ary_http_request *request, uint64_t seq, uint32_t variant);
 
 /* Reply batching: whether to delay the finished response to REQUEST until the next MHD_run. A busy
  * loop first reads the small values of all its ready requests, and then sends their replies one
@@ -34,8 +34,8 @@ bool ary_finalize_defer(struct ary_exchanges *shared, const struct ary_http_requ
 
 /* Makes the response to REQUEST final, for libmicrohttpd to send, and counts REQUEST in the
  * metrics. A response that exceeds a memory limit is replaced by an error. The memory of the body
- * is charged to the budget of bytes in flight, unless the response is cached. Returns the size
- * of the body, which may be ARY_BODY_SIZE_UNKNOWN. */
+ * is charged to the budget of bytes in flight, unless the body is cached. Offers a value that
+ * was read to the reply cache. Returns the size of the body, which may be ARY_BODY_SIZE_UNKNOWN. */
 uint64_t ary_finalize_response(struct ary_exchanges *shared, struct ary_http_request *request);
 
 /* Counts REQUEST, whose response is final, in the metrics and the access log. Returns as

@@ -34,7 +34,6 @@ enum {
 
 struct ary_loop {
 	struct ary_exchanges exchanges;
-	struct ary_reply_cache replies;
 	struct MHD_Daemon *daemon;
 	struct ary_poller poller;
 	struct ary_thread thread;
@@ -220,9 +219,10 @@ static void fit_memory(struct ary_loop *loop)
 	loop->fit_ms = exchanges->now_ms + fit_interval_ms(exchanges);
 	if (exchanges->is_for_probes)
 		return;
-	ary_reply_cache_resize(&loop->replies,
-			       ary_min_u64(loop->cache_bytes_max,
-					   ary_memory_cap(ARY_MEMORY_HOT) / loop->loops));
+	ary_reply_cache_fit(exchanges->replies,
+			    ary_min_u64(loop->cache_bytes_max,
+					ary_memory_cap(ARY_MEMORY_HOT) / loop->loops),
+			    exchanges->now_ms);
 	ary_reclaim_run(&loop->reclaim, exchanges);
 	ary_api_fit_memory(exchanges->api);
 	show_slots(loop);
@@ -304,7 +304,7 @@ static void release(struct ary_loop *loop)
 	ary_waiters_release(&loop->exchanges.waiters);
 	ary_wait_group_release(&loop->exchanges.inbound.bodies);
 	ary_poller_release(&loop->poller);
-	ary_reply_cache_release(&loop->replies);
+	ary_reply_cache_destroy(loop->exchanges.replies);
 	ary_request_pool_release(&loop->exchanges.pool);
 	ary_net_close(loop->exchanges.dead_fd);
 	free(loop->exchanges.access_log);
@@ -325,7 +325,7 @@ enum ary_status ary_loop_create(const struct ary_loop_options *options, struct a
 	loop->exchanges.api = options->api;
 	loop->exchanges.flight = options->flight;
 	ary_loop_slots_init(&loop->exchanges.slots, options->slots);
-	loop->exchanges.replies = &loop->replies;
+	loop->exchanges.replies = ary_reply_cache_create();
 	loop->exchanges.is_for_probes = options->is_for_probes;
 	loop->exchanges.library = ary_loop_library_of(options->library_version);
 	loop->exchanges.room_bytes = ary_header_space_total(options->server);

@@ -136,8 +136,8 @@ static ssize_t refuse_to_read(void *context, uint64_t position, char *data, size
 }
 
 /* Makes a libmicrohttpd response for a RESPONSE whose body is whole in memory, or omitted. The
- * result borrows the body, or copies it if MUST_COPY. */
-static struct MHD_Response *make_plain_body(const struct ary_response *response, bool must_copy)
+ * result borrows the body. */
+static struct MHD_Response *make_plain_body(const struct ary_response *response)
 {
 	union {
 		const void *constant;
@@ -147,9 +147,6 @@ static struct MHD_Response *make_plain_body(const struct ary_response *response,
 	if (body.data == NULL && response->body.size > 0)
 		return MHD_create_response_from_callback(library_size(response->body.size), 1,
 							 refuse_to_read, NULL, NULL);
-	if (must_copy)
-		return MHD_create_response_from_buffer(response->body.size, body.data,
-						       MHD_RESPMEM_MUST_COPY);
 	return MHD_create_response_from_buffer_with_free_callback_cls(response->body.size,
 								      body.data, free_nothing,
 								      NULL);
@@ -413,26 +410,43 @@ static const char *request_id(const struct ary_response *response)
 	return "-";
 }
 
-/* Whether RESPONSE may go into the reply cache. A response with `Connection: close` cannot be
- * reused on another connection. Nor can a streamed body, which is read for one connection. */
-static bool is_cacheable(const struct ary_response *response, const struct ary_reply_cache *replies)
+/* Whether the head of RESPONSE may go into the reply cache: the body is the value that LOOKUP has
+ * found there. A response with `Connection: close` cannot be reused on another connection. */
+static bool is_cacheable(const struct ary_response *response,
+			 const struct ary_reply_cache_lookup *lookup)
 {
-	return response->value_seq != 0 && !response->close && !is_streamed(response) &&
-	       ary_reply_cache_fits(replies, (uint64_t)response->body.size + response->text.size,
-				    response->field_count);
+	const struct ary_value *cached = ary_reply_cache_value(lookup, response->value.seq);
+
+	return response->head_variant != 0 && !response->close && cached != NULL &&
+	       cached->value.data == response->body.data;
+}
+
+/* The memory that libmicrohttpd takes for RESPONSE without its body: a struct, and three blocks for
+ * each header. */
+static uint32_t head_bytes(const struct ary_response *response)
+{
+	enum { RESPONSE_BYTES = 256, FIELD_BYTES = 112 };
+	size_t bytes = RESPONSE_BYTES;
+
+	for (size_t i = 0; i < response->field_count; i++) {
+		const struct ary_response_field *field = ary_response_at(response, i);
+
+		bytes += FIELD_BYTES + strlen(ary_response_name(response, field)) +
+			 strlen(ary_response_value(response, field));
+	}
+	return (uint32_t)bytes;
 }
 
 enum MHD_Result ary_reply_queue(struct MHD_Connection *connection, struct ary_response *response,
-				struct ary_budget *flight_bytes, struct ary_reply_cache *replies,
+				struct ary_budget *flight_bytes,
+				const struct ary_reply_cache_lookup *lookup,
 				struct ary_reply_progress progress)
 {
-	bool caches = is_cacheable(response, replies) &&
-		      ary_reply_cache_admit(replies, response->value_seq);
 	struct MHD_Response *made = NULL;
 
 	if (response->status != 0)
 		made = is_streamed(response) ? make_streamed_body(response, flight_bytes, &progress)
-					     : make_plain_body(response, caches);
+					     : make_plain_body(response);
 	if (made == NULL || !add_fields(made, response)) {
 		if (made != NULL)
 			MHD_destroy_response(made);
@@ -440,24 +454,21 @@ enum MHD_Result ary_reply_queue(struct MHD_Connection *connection, struct ary_re
 			 request_id(response), response->status);
 		return queue_bare(connection);
 	}
-	if (!caches)
+	if (!is_cacheable(response, lookup))
 		return queue_made(connection, response->status, made);
-	const struct ary_reply_cache_entry cached = {
-		.seq = response->value_seq,
-		.modified_ms = response->modified_ms,
-		.has_last_modified = response->has_last_modified,
-		.body_bytes = response->body.size,
-		.made = made,
-	};
+	enum MHD_Result result = MHD_queue_response(connection, response->status, made);
 
-	ary_reply_cache_put(replies, &cached);
-	return MHD_queue_response(connection, response->status, made);
+	ary_reply_cache_put_head(lookup, (struct ary_reply_cache_head){made, response->head_variant,
+								       head_bytes(response)});
+	return result;
 }
 
 enum MHD_Result ary_reply_queue_cached(struct MHD_Connection *connection,
-				       struct ary_response *response, struct MHD_Response *cached)
+				       const struct ary_response *response,
+				       const struct ary_reply_cache_lookup *lookup)
 {
-	return MHD_queue_response(connection, response->status, cached);
+	return MHD_queue_response(connection, response->status,
+				  ary_reply_cache_find_head(lookup, response->head_variant));
 }
 
 /* ---- Replies that bypass libmicrohttpd ---- */

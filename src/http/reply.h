@@ -2,8 +2,8 @@
 /* Turns an ary_response into a response of libmicrohttpd, and queues it.
  *
  * The headers are copied. libmicrohttpd borrows a body that is whole in memory, until the request
- * ends. It takes a streamed body. Either is charged to the budget of bytes in flight meanwhile. The
- * reply cache keeps copies, and has a limit of its own.
+ * ends. It takes a streamed body. Either is charged to the budget of bytes in flight meanwhile. A
+ * value from the reply cache counts against that cache's size instead.
  * Threads: the loop's. */
 #ifndef ARY_HTTP_REPLY_H
 #define ARY_HTTP_REPLY_H
@@ -55,20 +55,23 @@ struct ary_reply_progress {
 
 /* Queues RESPONSE on CONNECTION, and borrows its body until the request ends. A response that
  * cannot be sent is replaced by a bare 500. Returns MHD_NO if nothing could be queued; the
- * connection must then be closed. The cache REPLIES may keep a copy.
+ * connection must then be closed. The value that LOOKUP has found in the reply cache may keep
+ * the head.
  *
  * The caller has charged the memory of RESPONSE to the budget FLIGHT_BYTES, and calls
  * ary_reply_discharge when the request ends. A streamed body moves out of RESPONSE, with its
  * charge. */
 enum MHD_Result ary_reply_queue(struct MHD_Connection *connection, struct ary_response *response,
-				struct ary_budget *flight_bytes, struct ary_reply_cache *replies,
+				struct ary_budget *flight_bytes,
+				const struct ary_reply_cache_lookup *lookup,
 				struct ary_reply_progress progress);
 
-/* Queues CACHED (borrowed), an entry of the reply cache, with the status of RESPONSE. RESPONSE is
- * not changed. Returns MHD_NO if the connection must be closed. The reply never has `Connection:
- * close`, even if a shutdown has begun meanwhile. */
+/* Queues the head that LOOKUP has for RESPONSE, which `is_cached`. Returns MHD_NO if the connection
+ * must be closed. The reply never has `Connection: close`, even if a shutdown has begun
+ * meanwhile. */
 enum MHD_Result ary_reply_queue_cached(struct MHD_Connection *connection,
-				       struct ary_response *response, struct MHD_Response *cached);
+				       const struct ary_response *response,
+				       const struct ary_reply_cache_lookup *lookup);
 
 /* Sends RESPONSE before the end of a request's body, which libmicrohttpd cannot do. A client that
  * sends 1 GiB should learn at once that the server does not want it (RFC 9110 section 10.1.1, RFC

@@ -1,96 +1,424 @@
 /* SPDX-License-Identifier: MIT */
 #include "http/reply_cache.h"
 
+#include <stdatomic.h>
 #include <stdlib.h>
+#include <string.h>
+#include <sys/queue.h>
 
-#include "api/message/date.h"
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/memory/pressure.h"
+#include "base/number.h"
+#include "env/thread.h"
+#include "store/core/upload.h"
 
-/* The memory of a reply apart from its body and its header values: libmicrohttpd's struct for the
- * reply, and its struct and name for each header. */
-enum { OVERHEAD_BYTES = 512, FIELD_OVERHEAD_BYTES = 128 };
+enum {
+	/* The table has a slot for so many bytes of the size. */
+	BYTES_PER_SLOT = 2048,
+	SLOTS_MAX = 1 << 20,
+	VALUE_DIVISOR = 8,
+	READS_MIN = 2,
+	/* A cached value counts no more reads, but a candidate does. So a value that has become hot
+	 * need not wait for the counts of the others to age. */
+	READS_MAX = 15,
+	/* A head is at its variant modulo this number. */
+	HEADS = 4,
+};
 
-/* The most entries of the cache. A look-up in a larger cache would be slower than reading the value
- * again. */
-enum { COUNT_MAX = 1 << 20 };
+struct ary_reply_cache_entry {
+	LIST_ENTRY(ary_reply_cache_entry) in_slot;
+	TAILQ_ENTRY(ary_reply_cache_entry) in_queue;
+	struct ary_reply_cache *replies;
+	_Atomic unsigned refs; /* one of the cache until the eviction, and one of each look-up */
+	unsigned reads;
+	struct ary_value value; /* points into `data` */
+	/* The loop changes these without the lock, while it has a reference. */
+	uint64_t bytes;
+	struct ary_reply_cache_head heads[HEADS];
+	uint8_t data[];
+};
 
-void ary_reply_cache_resize(struct ary_reply_cache *replies, uint64_t bytes_max)
+/* The entries whose seqs have the same low bits, and one candidate that is not cached yet. */
+struct slot {
+	LIST_HEAD(slot_entries, ary_reply_cache_entry) entries;
+	uint32_t candidate; /* the low half of its seq */
+	uint32_t candidate_reads;
+};
+
+struct ary_reply_cache {
+	LIST_ENTRY(ary_reply_cache) in_all;
+	_Atomic uint64_t bytes;
+	struct ary_mutex lock; /* guards all below, and the links and counts of the entries */
+	uint64_t bytes_max;
+	struct slot *slots;
+	size_t slot_count; /* a power of two, or 0 */
+	/* All entries. The first is the next one that a candidate challenges. */
+	TAILQ_HEAD(entry_queue, ary_reply_cache_entry) queue;
+	uint64_t aged_ms;
+	uint64_t random;
+};
+
+static struct ary_mutex all_lock = ARY_MUTEX_INIT;
+static LIST_HEAD(all_caches, ary_reply_cache) all = LIST_HEAD_INITIALIZER(all);
+
+/* ---- Eviction ---- */
+
+static void clear_head(struct ary_reply_cache_entry *entry, struct ary_reply_cache_head *head)
 {
-	size_t count = COUNT_MAX;
-
-	while (count > bytes_max / ARY_REPLY_CACHE_ENTRY_BYTES_MAX)
-		count /= 2;
-	if (count == replies->count)
+	if (head->made == NULL)
 		return;
-	ary_reply_cache_release(replies);
-	if (count > 0)
-		replies->entries = ary_try_alloc_zeroed(count * sizeof(replies->entries[0]));
-	replies->count = replies->entries != NULL ? count : 0;
+	MHD_destroy_response(head->made);
+	entry->bytes -= head->bytes;
+	entry->replies->bytes -= head->bytes;
+	*head = (struct ary_reply_cache_head){0};
 }
 
-bool ary_reply_cache_fits(const struct ary_reply_cache *replies, uint64_t bytes, size_t field_count)
+static void unref(struct ary_reply_cache_entry *entry)
 {
-	return replies->count > 0 && bytes <= ARY_REPLY_CACHE_ENTRY_BYTES_MAX &&
-	       bytes + OVERHEAD_BYTES + field_count * FIELD_OVERHEAD_BYTES <=
-		       ARY_REPLY_CACHE_ENTRY_BYTES_MAX;
+	if (--entry->refs > 0)
+		return;
+	for (size_t i = 0; i < HEADS; i++)
+		clear_head(entry, &entry->heads[i]);
+	entry->replies->bytes -= entry->bytes;
+	free(entry);
 }
 
-static struct ary_reply_cache_entry *slot_of(const struct ary_reply_cache *replies, uint64_t seq)
+static void evict_locked(struct ary_reply_cache *replies, struct ary_reply_cache_entry *entry)
+	ARY_REQUIRES(&replies->lock)
 {
-	return &replies->entries[seq & (replies->count - 1)];
+	LIST_REMOVE(entry, in_slot);
+	TAILQ_REMOVE(&replies->queue, entry, in_queue);
+	unref(entry);
 }
 
-struct MHD_Response *ary_reply_cache_find(const struct ary_reply_cache *replies, uint64_t seq,
-					  uint64_t now_ms)
+static void shrink_locked(struct ary_reply_cache *replies, uint64_t bytes_max)
+	ARY_REQUIRES(&replies->lock)
 {
-	const struct ary_reply_cache_entry *entry;
+	struct ary_reply_cache_entry *entry = TAILQ_FIRST(&replies->queue);
 
-	if (replies->count == 0)
+	replies->bytes_max = bytes_max;
+	while (entry != NULL && replies->bytes > bytes_max) {
+		struct ary_reply_cache_entry *next = TAILQ_NEXT(entry, in_queue);
+
+		evict_locked(replies, entry);
+		entry = next;
+	}
+}
+
+/* Charges BYTES for a value with READS, and evicts values with fewer reads to make room. False: a
+ * value has resisted. So does one that is being sent, because its eviction would free nothing. */
+static bool charge_locked(struct ary_reply_cache *replies, uint64_t bytes, unsigned reads)
+	ARY_REQUIRES(&replies->lock)
+{
+	struct ary_reply_cache_entry *victim = TAILQ_FIRST(&replies->queue);
+
+	while (replies->bytes + bytes > replies->bytes_max) {
+		if (victim == NULL)
+			return false;
+		if (victim->reads >= reads || victim->refs > 1) {
+			TAILQ_REMOVE(&replies->queue, victim, in_queue);
+			TAILQ_INSERT_TAIL(&replies->queue, victim, in_queue);
+			return false;
+		}
+		struct ary_reply_cache_entry *next = TAILQ_NEXT(victim, in_queue);
+
+		evict_locked(replies, victim);
+		victim = next;
+	}
+	replies->bytes += bytes;
+	return true;
+}
+
+static bool charge(struct ary_reply_cache *replies, uint64_t bytes, unsigned reads)
+{
+	ary_mutex_lock(&replies->lock);
+	bool is_charged = charge_locked(replies, bytes, reads);
+
+	ary_mutex_unlock(&replies->lock);
+	return is_charged;
+}
+
+/* Nothing is allocated under a cache's lock, so a claim of the loop itself may call this. */
+static bool empty_all(void)
+{
+	struct ary_reply_cache *replies;
+	bool had_values = false;
+
+	ary_mutex_lock(&all_lock);
+	LIST_FOREACH(replies, &all, in_all)
+	{
+		ary_mutex_lock(&replies->lock);
+		had_values = had_values || !TAILQ_EMPTY(&replies->queue);
+		shrink_locked(replies, 0);
+		ary_mutex_unlock(&replies->lock);
+	}
+	ary_mutex_unlock(&all_lock);
+	return had_values;
+}
+
+/* ---- The size ---- */
+
+struct ary_reply_cache *ary_reply_cache_create(void)
+{
+	struct ary_reply_cache *replies = ARY_NEW(struct ary_reply_cache);
+
+	ary_mutex_init(&replies->lock);
+	TAILQ_INIT(&replies->queue);
+	ary_mutex_lock(&all_lock);
+	LIST_INSERT_HEAD(&all, replies, in_all);
+	ary_mutex_unlock(&all_lock);
+	ary_pressure_set_shrinker(empty_all);
+	return replies;
+}
+
+/* Empties the cache, and gives it COUNT slots, or none if memory runs out. */
+static void replace_table(struct ary_reply_cache *replies, size_t count)
+{
+	struct slot *slots = count > 0 ? ary_try_alloc_zeroed(count * sizeof(*slots)) : NULL;
+
+	ary_mutex_lock(&replies->lock);
+	shrink_locked(replies, 0);
+	free(replies->slots);
+	replies->bytes -= replies->slot_count * sizeof(*slots);
+	replies->slots = slots;
+	replies->slot_count = slots != NULL ? count : 0;
+	replies->bytes += replies->slot_count * sizeof(*slots);
+	ary_mutex_unlock(&replies->lock);
+}
+
+void ary_reply_cache_destroy(struct ary_reply_cache *replies)
+{
+	ary_mutex_lock(&all_lock);
+	LIST_REMOVE(replies, in_all);
+	ary_mutex_unlock(&all_lock);
+	replace_table(replies, 0);
+	ARY_CHECK(replies->bytes == 0);
+	ary_mutex_release(&replies->lock);
+	free(replies);
+}
+
+static struct slot *slot_of(const struct ary_reply_cache *replies, uint64_t number)
+{
+	return &replies->slots[number & (replies->slot_count - 1)];
+}
+
+static void halve_locked(struct ary_reply_cache *replies, struct slot *slot)
+	ARY_REQUIRES(&replies->lock)
+{
+	struct ary_reply_cache_entry *next;
+
+	slot->candidate_reads /= 2;
+	for (struct ary_reply_cache_entry *entry = LIST_FIRST(&slot->entries); entry != NULL;
+	     entry = next) {
+		next = LIST_NEXT(entry, in_slot);
+		entry->reads /= 2;
+		if (entry->reads == 0)
+			evict_locked(replies, entry);
+	}
+}
+
+/* A hand goes once round the table in each half-life, so no call takes long. */
+static void age_locked(struct ary_reply_cache *replies, uint64_t now_ms)
+	ARY_REQUIRES(&replies->lock)
+{
+	uint64_t hand = replies->aged_ms * replies->slot_count / ARY_REPLY_CACHE_HALF_LIFE_MS;
+	uint64_t end = now_ms * replies->slot_count / ARY_REPLY_CACHE_HALF_LIFE_MS;
+
+	replies->aged_ms = now_ms;
+	for (; hand < end && !TAILQ_EMPTY(&replies->queue); hand++)
+		halve_locked(replies, slot_of(replies, hand));
+}
+
+void ary_reply_cache_fit(struct ary_reply_cache *replies, uint64_t bytes_max, uint64_t now_ms)
+{
+	size_t count = SLOTS_MAX;
+
+	while (count > bytes_max / BYTES_PER_SLOT)
+		count /= 2;
+	if (count != replies->slot_count)
+		replace_table(replies, count);
+	ary_mutex_lock(&replies->lock);
+	age_locked(replies, now_ms);
+	shrink_locked(replies, bytes_max);
+	ary_mutex_unlock(&replies->lock);
+}
+
+uint64_t ary_reply_cache_bytes(const struct ary_reply_cache *replies)
+{
+	return replies->bytes;
+}
+
+/* ---- Values ---- */
+
+static struct ary_reply_cache_entry *find_in(const struct slot *slot, uint64_t seq)
+{
+	struct ary_reply_cache_entry *entry = LIST_FIRST(&slot->entries);
+
+	while (entry != NULL && entry->value.seq != seq)
+		entry = LIST_NEXT(entry, in_slot);
+	return entry;
+}
+
+/* Knuth's linear congruential generator. */
+static bool toss_coin(struct ary_reply_cache *replies)
+{
+	replies->random = replies->random * UINT64_C(6364136223846793005) + 1;
+	return replies->random >> 63 != 0;
+}
+
+/* Counts a read of the uncached value with SEQ, and returns its reads. A rival wears the candidate
+ * of its slot down by chance, as in HeavyKeeper. Two values that are read in turns would otherwise
+ * displace each other for ever. */
+static unsigned count_miss(struct ary_reply_cache *replies, struct slot *slot, uint64_t seq)
+{
+	if (slot->candidate != (uint32_t)seq) {
+		if (slot->candidate_reads > 0 && toss_coin(replies))
+			slot->candidate_reads--;
+		if (slot->candidate_reads > 0)
+			return 1;
+		slot->candidate = (uint32_t)seq;
+	}
+	if (slot->candidate_reads <= READS_MAX)
+		slot->candidate_reads++;
+	return slot->candidate_reads;
+}
+
+const struct ary_value *ary_reply_cache_find(struct ary_reply_cache *replies, uint64_t seq,
+					     struct ary_reply_cache_lookup *lookup)
+{
+	ary_reply_cache_unref(lookup);
+	if (replies->slot_count == 0)
 		return NULL;
-	entry = slot_of(replies, seq);
-	if (entry->seq != seq ||
-	    entry->has_last_modified != ary_date_may_send(entry->modified_ms, now_ms))
-		return NULL;
-	return entry->made;
+	ary_mutex_lock(&replies->lock);
+	struct slot *slot = slot_of(replies, seq);
+	struct ary_reply_cache_entry *entry = find_in(slot, seq);
+
+	if (entry != NULL) {
+		entry->refs++;
+		entry->reads += entry->reads < READS_MAX;
+	}
+	*lookup = (struct ary_reply_cache_lookup){entry, seq,
+						  entry != NULL ? entry->reads
+								: count_miss(replies, slot, seq)};
+	ary_mutex_unlock(&replies->lock);
+	return entry != NULL ? &entry->value : NULL;
 }
 
-bool ary_reply_cache_admit(struct ary_reply_cache *replies, uint64_t seq)
+static uint64_t entry_bytes(const struct ary_value *value)
 {
-	struct ary_reply_cache_entry *entry = slot_of(replies, seq);
-	bool is_repeated = entry->candidate_seq == seq;
-
-	entry->candidate_seq = seq;
-	return is_repeated;
+	return sizeof(struct ary_reply_cache_entry) + value->size + value->by.size +
+	       ary_attributes_size(&value->attributes);
 }
 
-static void evict(struct ary_reply_cache_entry *entry)
+static void copy_value(struct ary_reply_cache_entry *entry, const struct ary_value *value)
 {
-	if (entry->made != NULL)
-		MHD_destroy_response(entry->made);
-	*entry = (struct ary_reply_cache_entry){0};
+	struct ary_bytes *texts[ARY_ATTRIBUTE_TEXTS + 2] = {&entry->value.value, &entry->value.by};
+	uint8_t *end = entry->data;
+
+	entry->value = (struct ary_value){.value = value->value,
+					  .size = value->size,
+					  .attributes = value->attributes,
+					  .seq = value->seq,
+					  .time_ms = value->time_ms,
+					  .by = value->by};
+	ary_attributes_texts(&entry->value.attributes, texts + 2);
+	for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
+		if (texts[i]->size > 0)
+			memcpy(end, texts[i]->data, texts[i]->size);
+		texts[i]->data = end;
+		end += texts[i]->size;
+	}
 }
 
-void ary_reply_cache_put(struct ary_reply_cache *replies,
-			 const struct ary_reply_cache_entry *cached)
+/* Charges BYTES for the value of LOOKUP if it is admitted. Another request may have cached the
+ * value since the look-up. */
+static bool admit(struct ary_reply_cache *replies, const struct ary_reply_cache_lookup *lookup,
+		  uint64_t bytes)
 {
-	struct ary_reply_cache_entry *entry;
+	ary_mutex_lock(&replies->lock);
+	bool is_admitted = replies->slot_count > 0 && bytes <= replies->bytes_max / VALUE_DIVISOR &&
+			   find_in(slot_of(replies, lookup->seq), lookup->seq) == NULL &&
+			   charge_locked(replies, bytes, lookup->reads);
 
-	ARY_CHECK(replies->count > 0 && cached->seq != 0);
-	entry = slot_of(replies, cached->seq);
-	evict(entry);
-	*entry = *cached;
+	ary_mutex_unlock(&replies->lock);
+	return is_admitted;
 }
 
-uint64_t ary_reply_cache_body_bytes(const struct ary_reply_cache *replies, uint64_t seq)
+static void insert(struct ary_reply_cache *replies, struct ary_reply_cache_entry *entry)
 {
-	return slot_of(replies, seq)->body_bytes;
+	ary_mutex_lock(&replies->lock);
+	struct slot *slot = slot_of(replies, entry->value.seq);
+
+	slot->candidate_reads = 0;
+	LIST_INSERT_HEAD(&slot->entries, entry, in_slot);
+	TAILQ_INSERT_TAIL(&replies->queue, entry, in_queue);
+	ary_mutex_unlock(&replies->lock);
 }
 
-void ary_reply_cache_release(struct ary_reply_cache *replies)
+void ary_reply_cache_offer(struct ary_reply_cache *replies,
+			   const struct ary_reply_cache_lookup *lookup,
+			   const struct ary_value *value)
 {
-	for (size_t i = 0; i < replies->count; i++)
-		evict(&replies->entries[i]);
-	free(replies->entries);
-	*replies = (struct ary_reply_cache){0};
+	if (lookup->reads < READS_MIN || lookup->entry != NULL || lookup->seq != value->seq ||
+	    ary_value_is_large(value))
+		return;
+	uint64_t bytes = entry_bytes(value);
+
+	if (!admit(replies, lookup, bytes))
+		return;
+	struct ary_reply_cache_entry *entry = ary_try_alloc((size_t)bytes);
+
+	if (entry == NULL) {
+		replies->bytes -= bytes;
+		return;
+	}
+	*entry = (struct ary_reply_cache_entry){
+		.replies = replies,
+		.refs = 1,
+		.reads = (unsigned)ary_min_u64(lookup->reads, READS_MAX),
+		.bytes = bytes,
+	};
+	copy_value(entry, value);
+	insert(replies, entry);
+}
+
+const struct ary_value *ary_reply_cache_value(const struct ary_reply_cache_lookup *lookup,
+					      uint64_t seq)
+{
+	return lookup->entry != NULL && lookup->seq == seq ? &lookup->entry->value : NULL;
+}
+
+void ary_reply_cache_unref(struct ary_reply_cache_lookup *lookup)
+{
+	if (lookup->entry == NULL)
+		return;
+	unref(lookup->entry);
+	*lookup = (struct ary_reply_cache_lookup){0};
+}
+
+/* ---- Heads ---- */
+
+struct MHD_Response *ary_reply_cache_find_head(const struct ary_reply_cache_lookup *lookup,
+					       uint32_t variant)
+{
+	const struct ary_reply_cache_head *head = &lookup->entry->heads[variant % HEADS];
+
+	return head->variant == variant ? head->made : NULL;
+}
+
+void ary_reply_cache_put_head(const struct ary_reply_cache_lookup *lookup,
+			      struct ary_reply_cache_head head)
+{
+	struct ary_reply_cache_entry *entry = lookup->entry;
+	struct ary_reply_cache_head *kept = &entry->heads[head.variant % HEADS];
+
+	clear_head(entry, kept);
+	if (head.bytes > ARY_REPLY_CACHE_HEAD_BYTES_MAX ||
+	    !charge(entry->replies, head.bytes, lookup->reads)) {
+		MHD_destroy_response(head.made);
+		return;
+	}
+	entry->bytes += head.bytes;
+	*kept = head;
 }

@@ -43,6 +43,7 @@ struct ary_http_request *ary_request_pool_get(struct ary_request_pool *pool)
 	request->has_call = false;
 	request->is_counted = false;
 	request->is_charged = false;
+	request->lookup = (struct ary_reply_cache_lookup){0};
 	request->abort_status = 0;
 	request->arrived_ns = 0;
 	return request;

@@ -16,6 +16,7 @@
 
 #include "api/message/call.h"
 #include "http/body.h"
+#include "http/reply_cache.h"
 #include "http/request_check.h"
 #include "http/watch/watchers.h"
 #include "net/client_address.h"
@@ -40,8 +41,8 @@ struct ary_http_request {
 	bool expects_continue;	  /* the client waits for `100 Continue` */
 	/* in use while the call is a long poll that waits for its key to change */
 	struct ary_key_wait key_wait;
-	struct MHD_Response *cached; /* the reply found in the reply cache, if any; borrowed */
-	struct ary_body body;	     /* receives the request body */
+	struct ary_reply_cache_lookup lookup;
+	struct ary_body body; /* receives the request body */
 	struct ary_call_spares spares;
 	struct ary_call call;
 };

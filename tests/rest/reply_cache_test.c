@@ -22,11 +22,10 @@ static void *start(const char *hot_bytes)
 	return rest_start(options);
 }
 
-/* A cache with sixteen slots for forty keys, so that responses are evicted. Some values are too
- * large to be cached. */
+/* A cache too small for forty keys, so that values are evicted. Some do not fit at all. */
 static int setup_small(void **state)
 {
-	*state = start("64KiB");
+	*state = start("32KiB");
 	return 0;
 }
 
@@ -263,7 +262,35 @@ TEST(value_read_twice_is_served_from_the_cache)
 	rest_expect(rest, "GET", "/keys/once", 500);
 	rest_expect_value(rest, "/keys/read", "was-read", 8);
 	rest_expect(rest, "GET", "/keys/unread", 500);
-	rest_expect(rest, "HEAD", "/keys/read", 500);
+	rest_expect(rest, "HEAD", "/keys/read", 200);
+}
+
+/* The server keeps the value, however little of it the socket takes, and whatever happens to it. */
+TEST(slow_client_gets_the_whole_cached_document_although_it_is_overwritten)
+{
+	enum { BYTES = 400000, GETS = 40 };
+	static const char get[] = "GET /keys/slow HTTP/1.1\r\nHost: h\r\nOrigin: http://a\r\n\r\n";
+	static char value[BYTES];
+	struct rest *rest = *state;
+	int fd = wire_open(rest->server->port);
+
+	memset(value, 'a', BYTES);
+	rest_expect_put(rest, "/keys/slow", value, BYTES, 201);
+	for (int i = 0; i < GETS; i++)
+		assert_true(wire_send(fd, get, sizeof(get) - 1));
+	for (int i = 0; i < GETS; i++) {
+		struct wire_reply reply;
+
+		memset(value, 'A' + i, BYTES);
+		rest_expect_put(rest, "/keys/slow", value, BYTES, 204);
+		for (int j = 0; j < 4; j++)
+			rest_expect_value(rest, "/keys/slow", value, BYTES);
+		assert_int_equal(wire_receive(fd, true, WIRE_TIMEOUT_MS, &reply), 200);
+		memset(value, reply.data[reply.head_size], BYTES);
+		assert_memory_equal(reply.data + reply.head_size, value, BYTES);
+		wire_reply_release(&reply);
+	}
+	wire_close(fd);
 }
 
 TEST_WITH(every_get_reads_the_log_without_a_cache, setup_none, rest_teardown)

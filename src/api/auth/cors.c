@@ -56,16 +56,16 @@ static bool take_origin(const char **origins, struct ary_bytes *out)
 	return out->size > 0;
 }
 
-/* Whether ORIGIN is one of the comma-separated ORIGINS. They are compared as bytes, because
- * browsers send each origin in one form only. */
-static bool is_listed(const char *origins, struct ary_bytes origin)
+/* Returns the position of ORIGIN in the comma-separated ORIGINS, from 1; 0: it is not listed. They
+ * are compared as bytes, because browsers send each origin in one form only. */
+static uint32_t position_of(const char *origins, struct ary_bytes origin)
 {
 	struct ary_bytes listed;
 
-	while (take_origin(&origins, &listed))
+	for (uint32_t position = 1; take_origin(&origins, &listed); position++)
 		if (ary_bytes_equal(listed, origin))
-			return true;
-	return false;
+			return position;
+	return 0;
 }
 
 /* Whether ORIGIN has the form scheme://host[:port]. ORIGIN must lie in a NUL-terminated string. */
@@ -92,9 +92,13 @@ bool ary_cors_are_origins(const char *text)
 	return true;
 }
 
-static bool is_allowed(const char *origins, struct ary_bytes origin)
+uint32_t ary_cors_variant(const char *origins, const struct ary_call *call)
 {
-	return origins != NULL && (strcmp(origins, "*") == 0 || is_listed(origins, origin));
+	if (origins == NULL || !ary_call_has(call, ARY_FIELD_ORIGIN))
+		return 0;
+	return strcmp(origins, "*") == 0
+		       ? 1
+		       : position_of(origins, *ary_call_field(call, ARY_FIELD_ORIGIN));
 }
 
 /* Whether ORIGIN has the same host and port as CALL's request. The scheme is not compared, because
@@ -121,7 +125,7 @@ bool ary_cors_is_foreign(const char *origins, const struct ary_call *call)
 	site = ary_call_field(call, ARY_FIELD_SEC_FETCH_SITE);
 	if (origin == NULL && site == NULL)
 		return false;
-	if (origin != NULL && is_allowed(origins, *origin))
+	if (ary_cors_variant(origins, call) != 0)
 		return false;
 	if (site != NULL)
 		return !ary_bytes_equal(*site, ary_bytes_of("same-origin")) &&
@@ -198,7 +202,6 @@ static void apply_preflight(struct ary_api *api, struct ary_call *call)
 void ary_cors_apply(struct ary_api *api, const char *origins, struct ary_call *call)
 {
 	struct ary_response *response = &call->response;
-	const struct ary_bytes *origin;
 	struct ary_bytes allowed;
 	bool any = strcmp(origins, "*") == 0;
 
@@ -206,12 +209,9 @@ void ary_cors_apply(struct ary_api *api, const char *origins, struct ary_call *c
 		ary_response_constant(response, "Vary", PREFLIGHT_VARY);
 	else if (!any)
 		ary_response_constant(response, "Vary", "Origin");
-	if (!ary_call_has(call, ARY_FIELD_ORIGIN))
+	if (ary_cors_variant(origins, call) == 0)
 		return;
-	origin = ary_call_field(call, ARY_FIELD_ORIGIN);
-	if (!any && !is_listed(origins, *origin))
-		return;
-	allowed = any ? ary_bytes_of("*") : *origin;
+	allowed = any ? ary_bytes_of("*") : *ary_call_field(call, ARY_FIELD_ORIGIN);
 	ary_response_plain(response, "Access-Control-Allow-Origin", allowed);
 	if (call->begun_ns > 0)
 		ary_response_plain(response, "Timing-Allow-Origin", allowed);

@@ -15,6 +15,10 @@ bool ary_cors_are_origins(const char *text);
  * list) may read it. */
 void ary_cors_apply(struct ary_api *api, const char *origins, struct ary_call *call);
 
+/* Returns a small number that is the same for all GETs that get the same CORS headers. 0: CALL has
+ * no origin that ORIGINS (NULL: none) allows. */
+uint32_t ary_cors_variant(const char *origins, const struct ary_call *call);
+
 /* CSRF check: whether a browser sends CALL, a POST, for a page whose origin is neither the server's
  * own nor in ORIGINS (NULL: none). Only POST needs this check, because it is a CORS-safelisted
  * method. Before any other write from such a page, the browser sends a preflight, which fails.

@@ -75,8 +75,6 @@ enum ary_step ary_consistency_check(struct ary_api *api, struct ary_call *call)
 	}
 	if (!is_replicated(api))
 		return ARY_STEP_GO_ON;
-	/* Bypass the reply cache: a cached reply would have an outdated Aryavarth-Seq. */
-	call->find_cached = NULL;
 	call->changes.cluster = is_stale ? NULL : api->cluster;
 	call->read_index.is_pending = reads_first ? !is_stale || is_ahead(api, call)
 						  : ary_pin_is_needed(api, call);
@@ -177,5 +175,6 @@ void ary_consistency_add_seq(struct ary_api *api, struct ary_call *call)
 	size_t size =
 		ary_format_u64(ary_max_u64(call->read_index.visible_seq, call->write.seq), digits);
 	ary_response_plain(&call->response, "Aryavarth-Seq", (struct ary_bytes){digits, size});
-	call->response.value_seq = 0;
+	/* A cached head would have an outdated Aryavarth-Seq. */
+	call->response.head_variant = 0;
 }

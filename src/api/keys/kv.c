@@ -2,6 +2,7 @@
 #include "api/keys/kv.h"
 
 #include "api/auth/authorize.h"
+#include "api/auth/cors.h"
 #include "api/keys/cold_read.h"
 #include "api/keys/content_policy.h"
 #include "api/keys/digest.h"
@@ -12,6 +13,7 @@
 #include "api/keys/value_headers.h"
 #include "api/message/conditional.h"
 #include "api/message/context.h"
+#include "api/message/date.h"
 #include "api/message/host.h"
 #include "api/message/negotiate.h"
 #include "api/message/problem.h"
@@ -107,30 +109,29 @@ void ary_kv_add_durability(struct ary_call *call)
 
 /* ---- Reading ---- */
 
-/* Whether CALL is a plain GET, whose response depends only on the value and so may be cached. All
- * plain GETs of a value get the same response, except that a very recent value has no Last-Modified
- * yet. */
+/* Whether CALL is a plain GET, whose headers depend only on the value and on head_variant. */
 static bool is_plain_get(struct ary_api *api, const struct ary_call *call)
 {
 	/* A response that echoes X-Request-Id cannot be cached. But for a proxied request, the
 	 * proxying shard echoes the id, not this one. */
 	bool has_id = ary_call_has(call, ARY_FIELD_X_REQUEST_ID) &&
 		      !ary_call_has(call, ARY_FIELD_ARYAVARTH_PASSES);
-	const uint64_t variants = ARY_CONDITION_BITS | ARY_FIELD_BIT(ARY_FIELD_ORIGIN) |
-				  ARY_FIELD_BIT(ARY_FIELD_PREFER) | ARY_FIELD_BIT(ARY_FIELD_RANGE) |
-				  ARY_DIGEST_WANT_BITS;
+	const uint64_t variants = ARY_CONDITION_BITS | ARY_FIELD_BIT(ARY_FIELD_PREFER) |
+				  ARY_FIELD_BIT(ARY_FIELD_RANGE) | ARY_DIGEST_WANT_BITS;
 
 	return call->method == ARY_GET && call->is_canonical && !has_id &&
 	       !ary_call_has_any(call, variants) && !call->is_over_limit &&
 	       ary_api_phase(api) == ARY_PHASE_SERVING;
 }
 
-/* Whether the reply cache may keep the response with VALUE. A value with a TTL is not cached,
- * because the cache would go on serving it after its expiry. */
-static bool is_cacheable(struct ary_api *api, const struct ary_call *call,
-			 const struct ary_value *value)
+/* Returns the `head_variant` of the response to CALL, a plain GET. A very recent value has no
+ * Last-Modified yet. The origin is in the low bits, so that the cache keeps the heads of several
+ * origins side by side. */
+static uint32_t head_variant(const struct ary_api *api, const struct ary_call *call,
+			     bool has_last_modified)
 {
-	return is_plain_get(api, call) && value->attributes.expires_ms == 0;
+	return (has_last_modified ? 2U : 1U) << 30 |
+	       ary_cors_variant(api->options.cors_origin, call);
 }
 
 /* Adds Content-Location with the key's canonical path if the client used another encoding of it
@@ -172,7 +173,6 @@ static void respond_value(struct ary_api *api, struct ary_call *call, struct ary
 	ary_response_release(response);
 	ary_call_use_spare_text(call);
 	response->status = 200;
-	response->value_seq = is_cacheable(api, call, value) ? value->seq : 0;
 	ary_response_add_etag(response, value->seq);
 	ary_response_add_last_modified(api, response, value->time_ms);
 	ary_response_constant(response, "Cache-Control", "no-cache");
@@ -259,43 +259,20 @@ static enum ary_verdict evaluate_preconditions(struct ary_api *api, const struct
 					ary_wall_ms(api->options.env));
 }
 
-struct lookup {
-	struct ary_call *call;
-	uint64_t now_ms;
-};
-
-static bool find_cached(void *context, uint64_t seq)
-{
-	struct lookup *lookup = context;
-
-	return lookup->call->find_cached(lookup->call, seq, lookup->now_ms);
-}
-
-/* Reads the value for CALL. On a hit in the reply cache of http, skips the read, and marks the
- * response as cached. */
+/* Reads the value for CALL, or borrows it from the reply cache of http. */
 static enum ary_status read_value(struct ary_api *api, struct ary_call *call,
 				  struct ary_value *value, struct ary_error *err)
 {
 	struct ary_store *store = ary_api_store(api);
-	struct lookup lookup = {.call = call};
-	struct ary_read_reuse reuse = {.context = &lookup};
-	enum ary_status status;
+	struct ary_read_reuse reuse = {.context = call->http_context};
 
 	if (ary_cold_read_is_deferred(call))
 		return ary_cold_read_get(store, call, call->key, value, err);
 	if (call->spares != NULL)
 		reuse.buffers = &call->spares->value;
-	if (call->find_cached != NULL && is_plain_get(api, call)) {
-		reuse.holds = find_cached;
-		lookup.now_ms = ary_wall_ms(api->options.env);
-	}
-	status = ary_read_reuse_get(store, call->key, &reuse, value, err);
-	if (status == ARY_OK && value->line.data == NULL) {
-		call->response.status = 200;
-		call->response.value_seq = value->seq;
-		call->response.is_cached = true;
-	}
-	return status;
+	if (call->cache != NULL)
+		reuse.find = call->cache->find;
+	return ary_read_reuse_get(store, call->key, &reuse, value, err);
 }
 
 void ary_kv_respond(struct ary_api *api, struct ary_call *call, struct ary_value *value)
@@ -312,6 +289,25 @@ void ary_kv_respond(struct ary_api *api, struct ary_call *call, struct ary_value
 		respond_found(api, call, value);
 		break;
 	}
+}
+
+/* Responds to CALL, a plain GET, with VALUE, which is borrowed from the reply cache. Builds the
+ * head only if that cache lacks it. */
+static void respond_cached(struct ary_api *api, struct ary_call *call, struct ary_value *value)
+{
+	struct ary_response *response = &call->response;
+	bool has_last_modified = ary_date_may_send(ary_date_modified_ms(value->time_ms),
+						   ary_wall_ms(api->options.env));
+
+	response->head_variant = head_variant(api, call, has_last_modified);
+	if (call->cache->has_head(call->http_context, value->seq, response->head_variant)) {
+		response->status = 200;
+		response->body.size = (size_t)value->size;
+		response->is_cached = true;
+		return;
+	}
+	respond_value(api, call, value);
+	response->head_variant = head_variant(api, call, response->has_last_modified);
 }
 
 /* Preconditions are evaluated only if the key exists (RFC 9110 section 13.2.1). */
@@ -334,13 +330,14 @@ enum ary_step ary_kv_get(struct ary_api *api, struct ary_call *call)
 	}
 	if (status == ARY_OK && api->options.cache_bytes > 0)
 		ary_cache_note_read(ary_api_store(api), call->key);
-	if (status == ARY_OK && call->response.is_cached)
-		return ARY_STEP_RESPOND;
 	if (status == ARY_NOT_FOUND)
 		return ary_problem_respond_status(call, status, NULL);
 	if (status != ARY_OK)
 		return ary_problem_respond_status(call, status, &err);
-	ary_kv_respond(api, call, &value);
+	if (ary_read_reuse_is_borrowed(&value) && is_plain_get(api, call))
+		respond_cached(api, call, &value);
+	else
+		ary_kv_respond(api, call, &value);
 	return ARY_STEP_RESPOND;
 }
 

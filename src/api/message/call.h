@@ -173,15 +173,13 @@ struct ary_response {
 	struct ary_value value; /* the stored value that `body` points into, if `has_value` */
 	bool has_value;
 	uint64_t body_offset; /* offset of `body` within a large value */
-	/* The seq of the value in this response. The reply cache may keep the response under this
-	 * seq, and reuse it for other GETs. 0: the response must not be cached. */
-	uint64_t value_seq;
-	uint64_t modified_ms; /* the Last-Modified time of the value */
-	/* The result of ary_date_may_send: whether `modified_ms` was in the past, so that
-	 * Last-Modified could be sent. The reply cache reuses the response only while that result
-	 * stays the same. */
-	bool has_last_modified;
-	bool is_cached;	 /* the http layer sends its cached copy of this response */
+	/* All responses with the same value and the same variant have the same headers, so the
+	 * reply cache may keep this head. 0: the head is for this request alone. */
+	uint32_t head_variant;
+	bool has_last_modified; /* the result of ary_date_may_send for the value */
+	/* The http layer sends its cached head for `head_variant`, with the cached value. Besides,
+	 * only `status` and the size of `body` are set. */
+	bool is_cached;
 	bool close;	 /* the connection must be closed after this response */
 	bool incomplete; /* private: memory ran out while the response was composed */
 	/* Must be last, because ary_response_release clears only the members before it. */
@@ -298,6 +296,16 @@ struct ary_call_spares {
 	struct ary_buf text; /* for the `text` of a response */
 };
 
+/* The reply cache of the http layer. Only the thread of the call's event loop may use it. CONTEXT
+ * is the call's `http_context`. */
+struct ary_call_cache {
+	/* As `find` of struct ary_read_reuse. Returns borrowed until the call is parked or ends, or
+	 * until the next `find`. */
+	const struct ary_value *(*find)(void *context, uint64_t seq);
+	/* Whether `find` has returned the value with SEQ, and its head for VARIANT can be sent. */
+	bool (*has_head)(void *context, uint64_t seq, uint32_t variant);
+};
+
 struct ary_form;
 
 /* The attributes of the value that a PUT stores. The call's `write` borrows from them. */
@@ -364,10 +372,7 @@ struct ary_call {
 	 * a ReadIndex or a proxied read. The api layer does not read `request` before `wake`, so
 	 * the connection may close meanwhile. */
 	bool is_brief;
-	/* Set by http, or NULL. Returns whether the reply cache has a response for the value with
-	 * SEQ that may be sent at NOW_MS. Only ary_api_begin calls this, for a GET whose response
-	 * depends only on the value. */
-	bool (*find_cached)(struct ary_call *call, uint64_t seq, uint64_t now_ms);
+	const struct ary_call_cache *cache; /* set by http, or NULL */
 	/* Resumes the suspended call. The http layer sets this before ary_api_launch. It is called
 	 * exactly once for each launch, on any thread. */
 	void (*wake)(struct ary_call *call);

@@ -292,7 +292,6 @@ void ary_response_add_last_modified(struct ary_api *api, struct ary_response *re
 	uint64_t modified_ms = ary_date_modified_ms(time_ms);
 	char date[ARY_DATE_BYTES];
 
-	response->modified_ms = modified_ms;
 	response->has_last_modified = ary_date_may_send(modified_ms, ary_wall_ms(api->options.env));
 	if (!response->has_last_modified || modified_ms == 0 || modified_ms > ARY_DATE_MS_MAX)
 		return;

@@ -74,8 +74,8 @@ void ary_response_handle_oom(struct ary_response *response);
 void ary_response_add_etag(struct ary_response *response, uint64_t seq);
 
 /* Adds Last-Modified for a value written at TIME_MS. Omits it if the time is unknown, or lies in a
- * second that has not ended yet, in which the value could change again. Records both the time and
- * that decision in RESPONSE, for the reply cache. */
+ * second that has not ended yet, in which the value could change again. Records that decision
+ * in RESPONSE, for the reply cache. */
 void ary_response_add_last_modified(struct ary_api *api, struct ary_response *response,
 				    uint64_t time_ms);
 

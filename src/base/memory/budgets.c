@@ -134,7 +134,7 @@ uint64_t ary_budgets_cap(enum ary_memory_use use, uint64_t spare_bytes, uint64_t
 		return UINT64_MAX;
 	if (USES[use].whole == ARY_MEMORY_BODIES)
 		spare_bytes = spare_for_bodies(spare_bytes, client_bytes);
-	if (ary_budgets_is_ample(spare_bytes) && use != ARY_MEMORY_CLIENTS)
+	if (ary_budgets_is_ample(spare_bytes) && use != ARY_MEMORY_CLIENTS && use != ARY_MEMORY_HOT)
 		return UINT64_MAX;
 	return USES[use].floor_bytes +
 	       spare_bytes / KIB * (USES[use].share_bytes / KIB) / AMPLE_MIB;

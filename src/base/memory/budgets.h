@@ -25,7 +25,7 @@ enum ary_memory_use {
 	ARY_MEMORY_FEED_TEXTS, /* the changes that are collected for synced watchers */
 	ARY_MEMORY_FEED_CHUNK, /* the chunk of a watcher that catches up, kept for the next one */
 	ARY_MEMORY_FEED_READS, /* the read buffers of change feeds */
-	ARY_MEMORY_HOT,	       /* cached responses, of all threads together */
+	ARY_MEMORY_HOT,	       /* the reply caches of all loops together */
 	ARY_MEMORY_JWTS,       /* cached JWTs */
 	ARY_MEMORY_SUBJECTS,   /* the idle callers that the rate limits remember */
 	ARY_MEMORY_PEERS,      /* messages between the nodes of a cluster */
@@ -93,7 +93,7 @@ bool ary_budgets_is_ample(uint64_t spare_bytes);
 
 /* The cap of USE while clients hold CLIENT_BYTES. UINT64_MAX: memory is ample, so that only the
  * options limit USE. ARY_MEMORY_CLIENTS has a cap at any limit, as no option bounds socket buffers.
- * That cap is for bodies at their floor. */
+ * That cap is for bodies at their floor. So has ARY_MEMORY_HOT, whose option is for each loop. */
 uint64_t ary_budgets_cap(enum ary_memory_use use, uint64_t spare_bytes, uint64_t client_bytes);
 
 /* What a server without peers adds to the cap of its clients, out of ARY_MEMORY_PEERS. Nothing if

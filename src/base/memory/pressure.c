@@ -18,6 +18,7 @@ enum { LIMIT_MS = 50 };
 enum { NEAR_BYTES = 2 * ARY_BUDGETS_RESERVE_BYTES };
 
 static const struct ary_pressure_system *host;
+static bool (*_Atomic shrinker)(void);
 static _Atomic uint64_t limit_due_ms;
 static _Atomic uint64_t claimed_bytes;
 static _Atomic uint64_t awaited_bytes;
@@ -29,6 +30,11 @@ static _Thread_local uint64_t unmeasured_bytes;
 void ary_pressure_set_system(const struct ary_pressure_system *system)
 {
 	host = system;
+}
+
+void ary_pressure_set_shrinker(bool (*shrink)(void))
+{
+	shrinker = shrink;
 }
 
 bool ary_pressure_applies(void)
@@ -46,6 +52,20 @@ static bool has_room(uint64_t bytes)
 	return used_bytes() + bytes <= ary_memory_resident_max();
 }
 
+/* Gives freed memory back, and then the caches, until BYTES fit. Returns whether they do. */
+static bool make_room(uint64_t bytes)
+{
+	bool (*shrink)(void) = shrinker;
+
+	host->trim();
+	if (has_room(bytes))
+		return true;
+	if (shrink == NULL || !shrink())
+		return false;
+	host->trim();
+	return has_room(bytes);
+}
+
 static bool are_clients_many(void)
 {
 	return ary_pressure_applies() &&
@@ -60,7 +80,7 @@ void ary_pressure_limit_clients(uint64_t now_ms)
 		return;
 	limit_due_ms = now_ms + LIMIT_MS;
 	if (are_clients_many() && !has_room(NEAR_BYTES)) {
-		host->trim();
+		(void)make_room(NEAR_BYTES);
 		ceiling =
 			ary_less_u64(ary_clients_bytes() + ary_memory_resident_max(), used_bytes());
 	}
@@ -80,10 +100,7 @@ static bool try_claim(uint64_t bytes, uint64_t spare_bytes)
 {
 	uint64_t needed = atomic_fetch_add(&claimed_bytes, bytes) + bytes + spare_bytes;
 
-	if (!ary_pressure_applies() || has_room(needed))
-		return true;
-	host->trim();
-	if (has_room(needed))
+	if (!ary_pressure_applies() || has_room(needed) || make_room(needed))
 		return true;
 	ary_pressure_end_claim(bytes);
 	return false;

@@ -7,8 +7,8 @@
  * and all claims stay below ary_budgets_resident_bytes. The commit thread makes no claims, as that
  * ceiling leaves room for it. Nothing is measured or refused while the bodies have no cap.
  *
- * Without room, a read from the disk waits up to a second, and a compaction up to ten. A change
- * feed pauses, and sends only heartbeats.
+ * Without room, the reply caches are emptied first. Then a read from the disk waits up to a second,
+ * and a compaction up to ten. A change feed pauses, and sends only heartbeats.
  *
  * Threads: any.
  * Limits: only as exact as the kernel's counter, which some kernels update in batches. */
@@ -44,6 +44,10 @@ struct ary_pressure_system {
 /* Borrows SYSTEM for good. With NULL, the default, all claims are granted. Call it before threads
  * start. */
 void ary_pressure_set_system(const struct ary_pressure_system *system);
+
+/* SHRINK frees what is only cached, and returns whether there was any. Any thread calls it before a
+ * claim is refused, or the clients must yield. */
+void ary_pressure_set_shrinker(bool (*shrink)(void));
 
 /* Whether claims may be refused now. Buffers should then be no larger than they must be. */
 bool ary_pressure_applies(void);

@@ -135,11 +135,10 @@ static enum ary_status try_get(struct ary_store *store, struct ary_bytes key,
 		entry = *options->listed;
 	else if (!ary_index_get(store->index, key, &entry))
 		return ary_fail(err, ARY_NOT_FOUND, "Key not found");
-	/* Skip the read if the caller has cached the value with this seq. A value with a TTL is
-	 * always read, because it may have expired. */
-	if (!entry.has_ttl && reuse->holds != NULL && reuse->holds(reuse->context, entry.seq)) {
-		ary_block_clear(out, sizeof(*out));
-		out->seq = entry.seq;
+	const struct ary_value *cached =
+		reuse->find != NULL ? reuse->find(reuse->context, entry.seq) : NULL;
+	if (cached != NULL && ary_expiry_check_entry(store, key, &entry) == ARY_TTL_LIVE) {
+		ary_block_copy(out, cached, sizeof(*cached));
 		return ARY_OK;
 	}
 	if (!ary_listed_ref_segment(store, key, &entry, &segment))

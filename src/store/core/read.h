@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Warm reads: the read of a GET on an event loop, from the page cache. It reuses what earlier reads
- * have left: a cached reply, or else their buffers.
+ * have left: a cached value, or else their buffers.
  *
  * Each read verifies a checksum and decodes JSON, which rules out sendfile. The kernel's two
  * copies cost more than the decoding. Reads do not use mmap either: a page fault would block an
@@ -22,9 +22,10 @@ struct ary_read_buffers {
 };
 
 struct ary_read_reuse {
-	/* Says whether the caller has cached the value with SEQ. If so, nothing is read, and the
-	 * result has only the seq. Not called for a value with a TTL. May be NULL. */
-	bool (*holds)(void *context, uint64_t seq);
+	/* Returns the caller's copy of the value with SEQ, or NULL. The copy owns no buffer. Unless
+	 * the value has expired, nothing is read, and the result borrows from the copy. May be
+	 * NULL. */
+	const struct ary_value *(*find)(void *context, uint64_t seq);
 	void *context;
 	struct ary_read_buffers *buffers; /* the value takes them; may be NULL */
 };
@@ -34,6 +35,12 @@ struct ary_read_reuse {
 ARY_MUST_CHECK enum ary_status ary_read_reuse_get(struct ary_store *store, struct ary_bytes key,
 						  const struct ary_read_reuse *reuse,
 						  struct ary_value *out, struct ary_error *err);
+
+/* Whether ary_read_reuse_get has taken VALUE from `find`. */
+static inline bool ary_read_reuse_is_borrowed(const struct ary_value *value)
+{
+	return value->line.data == NULL;
+}
 
 /* Moves the buffers of VALUE to BUFFERS, if they are small and BUFFERS has none. VALUE may only be
  * released afterwards. */

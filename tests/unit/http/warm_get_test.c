@@ -97,19 +97,22 @@ static int teardown(void **state)
 
 EACH(setup, teardown);
 
-/* The first round misses the reply cache, the second fills it, and the third hits it. */
-TEST(a_warm_get_allocates_nothing)
+/* The first round misses the reply cache, the second copies the value into it, the third builds the
+ * head, and the fourth reuses that. */
+TEST(a_warm_get_allocates_only_the_copy_for_the_reply_cache)
 {
-	for (int round = 0; round < 3; round++)
+	(void)get(0, values[0]);
+	for (int round = 0; round < 4; round++)
 		for (int i = 0; i < 4; i++)
-			assert_int_equal(get(i, values[i]), 0);
+			assert_int_equal(get(i, values[i]), round == 1 && i > 0);
 }
 
 TEST(repeated_range_get_allocates_nothing)
 {
 	const char *head = "GET /keys/1 HTTP/1.1\r\nRange: bytes=1-3";
 
-	(void)exchange(head, "", "206", "lai");
+	for (int i = 0; i < 2; i++)
+		(void)exchange(head, "", "206", "lai");
 	assert_int_equal(exchange(head, "", "206", "lai"), 0);
 }
 

@@ -185,9 +185,6 @@ TEST(read_returns_the_requested_digest)
 		    !is_same(api_request_field(&request, "Repr-Digest"), reads[i].repr) ||
 		    !is_same(api_request_field(&request, "Content-Digest"), reads[i].content))
 			fail_msg("row %zu: %u", i, request.call.response.status);
-		/* An answer with a digest that was asked for is not the one for all. */
-		if (reads[i].repr != NULL || reads[i].content != NULL)
-			assert_int_equal(request.call.response.value_seq, 0);
 		api_request_release(&request);
 	}
 }

@@ -136,30 +136,3 @@ TEST(a_key_that_is_too_long_is_refused)
 
 	expect(*state, "GET", target, 414, "Allow", NULL);
 }
-
-static bool find_cached(struct ary_call *call, uint64_t seq, uint64_t now_ms)
-{
-	(void)call;
-	(void)seq;
-	(void)now_ms;
-	return true;
-}
-
-/* An answer that http has kept names no other path, so it is for the key's own path only. */
-TEST(only_the_canonical_path_uses_the_reply_cache)
-{
-	struct api_fixture *fixture = *state;
-
-	assert_int_equal(api_put(fixture, keys[1].own, "v"), 201);
-	for (unsigned i = 0; i < 3; i++) {
-		const char *targets[] = {keys[1].own, keys[1].other, keys[1].base64};
-		struct api_request request;
-
-		api_request_init(&request, "GET", targets[i]);
-		request.call.find_cached = find_cached;
-		assert_int_equal(api_request_send(fixture, &request), 200);
-		assert_int_equal(request.call.response.is_cached, i == 0);
-		assert_int_equal(request.call.response.value_seq != 0, i == 0);
-		api_request_release(&request);
-	}
-}

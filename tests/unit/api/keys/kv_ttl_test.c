@@ -83,9 +83,6 @@ static void expect_read(struct api_fixture *fixture, const char *method, const c
 	api_request_init(&request, method, "/keys/k");
 	assert_int_equal(api_request_send(fixture, &request), 200);
 	expect_expires(&request, expires);
-	/* What ends is never an answer to keep. */
-	if (strcmp(method, "GET") == 0)
-		assert_int_equal(request.call.response.value_seq == 0, expires != NULL);
 	api_request_release(&request);
 	api_request_init(&request, method, "/keys/k");
 	api_request_header(&request, "If-None-Match", "*");

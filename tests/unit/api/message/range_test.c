@@ -141,7 +141,6 @@ TEST(partial_response_has_content_range_and_the_usual_headers)
 				    ary_response_value(&whole.call.response, field));
 	}
 	assert_int_equal(part.call.response.field_count, whole.call.response.field_count + 1);
-	assert_int_equal(part.call.response.value_seq, 0);
 	api_request_release(&whole);
 	api_request_release(&part);
 }

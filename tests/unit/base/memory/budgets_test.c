@@ -115,6 +115,13 @@ TEST(empty_server_without_peers_gives_half_of_any_limit_to_clients_and_nearly_ha
 	ary_memory_set_limit(0, 0);
 }
 
+TEST(reply_caches_get_a_64th_of_the_spare_memory_also_if_that_is_ample)
+{
+	assert_int_equal(cap_of(ARY_MEMORY_HOT, 64 * MIB, 0), 768 * 1024);
+	assert_int_equal(cap_of(ARY_MEMORY_HOT, 1024 * MIB, 0) / MIB, 15);
+	assert_int_equal(cap_of(ARY_MEMORY_HOT, 0, 0), UINT64_MAX);
+}
+
 TEST(bodies_get_a_cap_in_ample_memory_once_clients_use_much_of_it)
 {
 	uint64_t spare = ary_budgets_spare_bytes(1024 * MIB, 0);
