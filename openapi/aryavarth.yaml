@@ -94,7 +94,8 @@ info:
     method PROPFIND gets 404 below `/keys`, and MKCOL gets 201 and stores nothing.
 
     **Compression**: listings, pages and statistics of 1 KiB or more (`--gzip-bytes-min`) are compressed for clients
-    that accept gzip. Their ETag is then weak. Values are always sent as they were stored.
+    that accept gzip. Their ETag is then weak. Values are always sent as they were stored. The change feed is compressed
+    only on request.
 
     **Every response** may also have `Date`, `Content-Length` and `Connection: close`, and the CORS headers for the
     origins in `--cors-origin`.
@@ -1828,6 +1829,12 @@ paths:
         `EventSource` per page. With `Accept: text/event-stream;resync=allowed`, a resume may begin with a `Reset` if
         that is far cheaper for the server, even with `store`. That is so if the missed part of the log has at least 256
         KiB, and 100 times the size of the client's keys. A wrong `store` still gets 409.
+
+        **Compression**: the feed is gzip if `Accept-Encoding` allows it, and `Accept` has the parameter
+        `compress=allowed`, as in `Accept: application/x-ndjson;compress=allowed`. Send that parameter only if your
+        client decodes gzip as it arrives. The body is one gzip member, flushed after each send. Lines up to the first
+        `Mark` are compressed, and later lines come in stored blocks. An aborted feed has no gzip trailer. `at` and
+        `undo` follow the same rules.
 
         **Long polling**: with `Prefer: wait=N` and without `follow`, a response that would have only a `Mark` waits for
         the first change.
@@ -4900,8 +4907,9 @@ components:
       x-list: true
       description: |
         The request headers that this response depends on. `Origin`: there is a list of allowed origins. `Accept`: at
-        `/`, `/keys` and below `/problems`. `Accept-Encoding`: the response can be compressed. `X-Forwarded-Prefix`: the
-        request has one. OPTIONS also has the headers of a CORS preflight, if any origins are allowed.
+        `/`, `/keys`, below `/problems`, and for a compressed change feed. `Accept-Encoding`: the response can be
+        compressed. `X-Forwarded-Prefix`: the request has one. OPTIONS also has the headers of a CORS preflight, if any
+        origins are allowed.
       schema:
         type: string
       example: Origin
@@ -5546,7 +5554,7 @@ components:
       description: |
         The change feed. `application/x-ndjson` has one change per line. `text/event-stream` (Server-Sent Events) has
         one in the data of each event. The `id` of an event is its revision. Of a transaction, only the last event has
-        an `id`.
+        an `id`. A stream is gzip only if `Accept` has `compress=allowed`.
       headers:
         Cache-Control:
           $ref: '#/components/headers/CacheControl'

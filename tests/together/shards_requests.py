@@ -41,6 +41,12 @@ class Changes(Sharded):
             self.assertIn(b'"key":"%s"' % key, feed)
             self.assertIn(b'"elsewhere":true', feed)
 
+    def test_a_proxied_feed_keeps_the_gzip_of_its_owner(self):
+        fields = {"Accept": "*/*;compress=allowed", "Accept-Encoding": "gzip"}
+        reply = self.a.ask("GET", "/changes?prefix=t/", None, fields).expect(200)
+        self.assertEqual(reply.field("Content-Encoding"), "gzip")
+        self.assertIn(b'"key":"t/x"', gzip.decompress(reply.body))
+
     def test_a_transaction_is_sent_once(self):
         owner = self.stand_in("t/")
         owner.reply(None)

@@ -38,6 +38,11 @@ static bool wants_events(const struct ary_call *call)
 	return ary_call_has(call, ARY_FIELD_ACCEPT) && ary_accept_best(call, types) == 1;
 }
 
+static const char *type_of(const struct ary_changes *changes)
+{
+	return changes->is_sse ? TYPE_EVENTS : TYPE_LINES;
+}
+
 /* Parses the parameter `after`, which is a seq or `now`. */
 static enum ary_step read_after(struct ary_call *call)
 {
@@ -125,6 +130,7 @@ enum ary_step ary_changes_check(struct ary_api *api, struct ary_call *call)
 	/* In Accept, it needs no CORS preflight, and older nodes ignore it. */
 	changes->allows_resync = changes->is_sse &&
 				 ary_accept_is(call, TYPE_EVENTS, "resync", "allowed");
+	changes->is_gzip = ary_compressor_takes_feed(&api->compressor, call, type_of(changes));
 	return ARY_STEP_GO_ON;
 }
 
@@ -137,9 +143,11 @@ static void add_headers(struct ary_response *response)
 
 static void compose_head(struct ary_call *call)
 {
-	ary_respond_literal(&call->response, 200, call->changes.is_sse ? TYPE_EVENTS : TYPE_LINES,
+	ary_respond_literal(&call->response, 200, type_of(&call->changes),
 			    (struct ary_bytes){NULL, ARY_BODY_SIZE_UNKNOWN});
 	add_headers(&call->response);
+	if (call->changes.is_gzip)
+		ary_compressor_label_feed(&call->response);
 }
 
 struct ary_feed_mark ary_changes_mark(struct ary_store *store, struct ary_bytes prefix,

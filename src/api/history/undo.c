@@ -14,9 +14,12 @@
 #include "api/rate/rate.h"
 #include "base/alloc.h"
 #include "base/diag.h"
+#include "base/gzip.h"
 #include "base/memory/charge.h"
 #include "env/thread.h"
 #include "store/history/undo.h"
+
+#define TYPE_LINES "application/x-ndjson"
 
 /* The maximum number of keys in one page of an undo. */
 enum { PAGE_KEYS_MAX = 1000000 };
@@ -29,6 +32,9 @@ enum { HEARTBEAT_MS = 2000 };
  * reader of the log. */
 enum { STREAM_BYTES = 512 * 1024 };
 
+/* The history thread compresses this much of a chunk. Only a long line makes a chunk longer. */
+enum { DEFLATE_BYTES_MAX = 320 * 1024 };
+
 /* Resumes the call or the response that waits for a chunk. All zero: none waits. */
 struct waiter {
 	void (*wake)(void *context);
@@ -36,8 +42,9 @@ struct waiter {
 };
 
 /* A response body that is produced in chunks. The call owns it until the response begins; then the
- * response owns it. While `is_producing`, only the history thread uses `changes`, `chunk`, `is_end`
- * and the results in `request`. If the owner leaves meanwhile, that thread frees the stream. */
+ * response owns it. While `is_producing`, only the history thread uses `changes`, `chunk`,
+ * `chunk_sum`, `is_end` and the results in `request`. If the owner leaves meanwhile, that thread
+ * frees the stream. */
 struct stream {
 	struct ary_history_request request; /* must be first */
 	struct ary_history_changes_options options;
@@ -50,7 +57,10 @@ struct stream {
 	struct ary_undo_reservation reservation;
 	struct ary_charge charge; /* STREAM_BYTES, if memory is short */
 	struct ary_buf chunk;
-	bool is_end;   /* `chunk` is the last chunk */
+	bool is_gzip; /* each chunk and heartbeat is a gzip frame */
+	struct ary_gzip_sum chunk_sum;
+	struct ary_gzip_sum taken_sum; /* of all frames that the event loop has taken */
+	bool is_end;		       /* `chunk` is the last chunk */
 	bool is_taken; /* the event loop has taken `chunk`, and not yet asked for the next one */
 	bool has_sent; /* the event loop got some bytes when it was last woken */
 	struct ary_mutex lock; /* guards the fields below */
@@ -165,6 +175,11 @@ static enum ary_status read_changes(struct stream *stream, struct ary_error *err
 
 	if (stream->is_end)
 		close_changes(stream);
+	const struct ary_gzip_limits limits = {DEFLATE_BYTES_MAX, stream->options.budget};
+
+	if (status == ARY_OK && stream->is_gzip &&
+	    !ary_gzip_frame(&stream->chunk, 0, limits, &stream->chunk_sum))
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for a gzip frame");
 	return status;
 }
 
@@ -219,6 +234,22 @@ static bool is_pending(struct stream *stream)
 	return is_producing;
 }
 
+/* Appends a heartbeat to OUT. Returns false if there is no memory. */
+static bool put_heartbeat(struct stream *stream, struct ary_buf *out)
+{
+	size_t start = out->size;
+	struct ary_gzip_sum sum;
+
+	if (!ary_buf_append(out, ary_bytes_of("\n")))
+		return false;
+	if (!stream->is_gzip)
+		return true;
+	if (!ary_gzip_frame(out, start, (struct ary_gzip_limits){0}, &sum))
+		return false;
+	stream->taken_sum = ary_gzip_sum_add(stream->taken_sum, sum);
+	return true;
+}
+
 /* Replaces the bytes in OUT with `chunk` if IS_READY. Without any lines, OUT gets a heartbeat if
  * one is due. Returns false if there is no memory. */
 static bool take_bytes(struct stream *stream, bool is_ready, struct ary_buf *out)
@@ -233,13 +264,24 @@ static bool take_bytes(struct stream *stream, bool is_ready, struct ary_buf *out
 		*out = stream->chunk;
 		stream->chunk = empty;
 		stream->is_taken = true;
+		stream->taken_sum = ary_gzip_sum_add(stream->taken_sum, stream->chunk_sum);
 	}
 	ary_mutex_lock(&stream->lock);
 	bool needs_heartbeat = out->size == 0 && !(is_ready && stream->is_end) &&
 			       is_heartbeat_due_locked(stream);
 	ary_mutex_unlock(&stream->lock);
 	stream->has_sent = out->size > 0 || needs_heartbeat;
-	return !needs_heartbeat || ary_buf_append(out, ary_bytes_of("\n"));
+	return !needs_heartbeat || put_heartbeat(stream, out);
+}
+
+/* As take_bytes, for the beginning of the body. After a gzip header, take_chunk takes the first
+ * chunk. So a response in gzip is always streamed. */
+static bool take_beginning(struct stream *stream, bool is_ready, struct ary_buf *out)
+{
+	if (!stream->is_gzip)
+		return take_bytes(stream, is_ready, out);
+	stream->has_sent = !is_ready;
+	return ary_gzip_put_header(out) && (is_ready || put_heartbeat(stream, out));
 }
 
 /* Puts the prepared chunk or a heartbeat into OUT. Aborts the response if producing the chunk
@@ -259,7 +301,11 @@ static bool take_chunk(void *context, struct ary_buf *out, bool *is_end_out)
 		return false;
 	}
 	*is_end_out = is_ready && stream->is_end;
-	return take_bytes(stream, is_ready, out);
+	/* The http layer asks once more after the last chunk. */
+	bool needs_trailer = stream->is_gzip && *is_end_out && !stream->is_taken;
+
+	return take_bytes(stream, is_ready, out) &&
+	       (!needs_trailer || ary_gzip_put_trailer(stream->taken_sum, out));
 }
 
 /* ---- The request ---- */
@@ -360,6 +406,7 @@ enum ary_step ary_undo_begin(struct ary_api *api, struct ary_call *call)
 	call->free_work = close_stream;
 	ary_mutex_init(&stream->lock);
 	stream->waiter = (struct waiter){wake_call, call};
+	stream->is_gzip = ary_compressor_takes_feed(&api->compressor, call, TYPE_LINES);
 	stream->request.on_end = end_chunk;
 	stream->request.find = begin_changes;
 	stream->options.budget = ary_api_flight_bytes(api);
@@ -393,17 +440,20 @@ void ary_undo_finish(struct ary_api *api, struct ary_call *call)
 		(void)ary_problem_respond_status(call, ARY_BUSY, &err);
 		return;
 	}
-	if (!take_bytes(stream, is_ready, &body)) {
+	if (!take_beginning(stream, is_ready, &body)) {
+		ary_buf_release(&body);
 		(void)ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
 		return;
 	}
-	ary_respond_owned(response, 200, "application/x-ndjson", &body);
+	ary_respond_owned(response, 200, TYPE_LINES, &body);
 	ary_response_constant(response, "Cache-Control", "no-store");
 	ary_response_constant(response, "X-Accel-Buffering", "no");
 	if (stream->excepted.size > 0)
 		ary_response_plain(response, ARY_UNDO_EXCEPT_HEADER,
 				   ary_buf_view(&stream->excepted));
-	if (is_ready && stream->is_end)
+	if (stream->is_gzip)
+		ary_compressor_label_feed(response);
+	else if (is_ready && stream->is_end)
 		return;
 	call->work = NULL;
 	response->source = (struct ary_body_source){take_chunk, close_stream, stream, prepare};

@@ -218,6 +218,7 @@ struct ary_changes {
 	struct ary_bytes prefix; /* key prefix filter; borrows from the call */
 	bool follows;		 /* the stream stays open after it has caught up */
 	bool is_sse;		 /* the client wants Server-Sent Events */
+	bool is_gzip;		 /* the response is a stream of gzip frames (base/gzip.h) */
 	uint64_t wait_ms;	 /* long poll: how long to wait for a change after `after` */
 	struct ary_grant *grant; /* limits the keys that the client may read; NULL: all */
 	/* The stream ends once this node is cut off from this cluster (borrowed). NULL for a single

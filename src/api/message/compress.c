@@ -112,3 +112,17 @@ void ary_compressor_apply(struct ary_compressor *compressor, struct ary_call *ca
 		ary_response_constant(response, "Content-Encoding", "gzip");
 	weaken_etag(response);
 }
+
+bool ary_compressor_takes_feed(const struct ary_compressor *compressor, const struct ary_call *call,
+			       const char *type)
+{
+	return compressor->bytes_min > 0 && ary_call_has(call, ARY_FIELD_ACCEPT_ENCODING) &&
+	       ary_accept_is(call, type, "compress", "allowed") && ary_accept_gzip(call);
+}
+
+void ary_compressor_label_feed(struct ary_response *response)
+{
+	ary_response_constant(response, "Content-Encoding", "gzip");
+	ary_response_constant(response, "Vary", "Accept");
+	ary_response_constant(response, "Vary", "Accept-Encoding");
+}

@@ -32,4 +32,13 @@ void ary_compressor_release(struct ary_compressor *compressor);
  * constant body (a literal), the response borrows a cached compressed copy from COMPRESSOR. */
 void ary_compressor_apply(struct ary_compressor *compressor, struct ary_call *call);
 
+/* Whether CALL allows gzip for a change feed of the media type TYPE. Accept-Encoding is not enough,
+ * because the usual readers of Ruby and Python accept gzip, but wait for a full buffer. So Accept
+ * must also have `compress=allowed`. That needs no CORS preflight, and older nodes ignore it. */
+bool ary_compressor_takes_feed(const struct ary_compressor *compressor, const struct ary_call *call,
+			       const char *type);
+
+/* Adds the headers of a change feed in gzip to RESPONSE, whose body is streamed. */
+void ary_compressor_label_feed(struct ary_response *response);
+
 #endif

@@ -20,6 +20,8 @@ enum {
 	/* A chunk also ends after this time, so that other watchers do not wait long. */
 	CHUNK_MS = 2,
 	LINES_PER_CLOCK_CHECK = 16,
+	/* For the same reason, gzip compresses only so much of a chunk that has a long line. */
+	DEFLATE_BYTES_MAX = 2 * CHUNK_BYTES,
 	/* A text buffer that has grown beyond this size is freed after use. */
 	RETAINED_BYTES_MAX = 512 * 1024,
 	/* At most this many watchers keep their feed's read buffers from one send to the next. */
@@ -78,16 +80,22 @@ enum importance {
 static enum ary_sent send_text(struct ary_watchers *watchers, struct ary_watcher *watcher,
 			       bool is_written, enum importance importance)
 {
-	bool is_last = importance == LAST;
+	const struct ary_watch_framing framing = {
+		.kind = watcher->topic->kind,
+		.is_last = importance == LAST,
+		.limits = {watcher->has_had_mark ? 0 : DEFLATE_BYTES_MAX,
+			   watchers->options.flight_bytes},
+		.sent_sum = watcher->gzip_sum,
+	};
 	struct ary_watch_frame frame;
 	enum ary_sent sent;
 
-	if (!is_written || !ary_watch_frame_end(&watchers->text, watcher->topic->kind.is_chunked,
-						is_last, &frame)) {
+	if (!is_written || !ary_watch_frame_end(&watchers->text, &framing, &frame)) {
 		ary_watcher_destroy(watchers, watcher, true);
 		return ARY_SENT_GONE;
 	}
-	watcher->is_last = is_last;
+	watcher->is_last = framing.is_last;
+	watcher->has_had_mark = watcher->has_had_mark || !watcher->owes_mark;
 	frame.is_optional = importance == OPTIONAL;
 	frame.has_priority = ary_watcher_has_priority(watcher);
 	sent = ary_watcher_send(watchers, watcher, &frame);
@@ -205,6 +213,7 @@ static void join(struct ary_watchers *watchers, struct ary_watcher *watcher)
 	/* The watcher may still be due a Mark (`owes_mark`). It then gets that Mark with the next
 	 * changes. */
 	watcher->may_reset = false;
+	watcher->has_had_mark = true;
 	watcher->starved_ms = 0;
 	ary_live_admit(watchers, watcher->topic);
 	ary_watcher_move(watchers, watcher, ARY_WATCHER_SYNCED);
@@ -292,7 +301,7 @@ static bool put_item(struct ary_watchers *watchers, struct ary_watcher *watcher,
 	if (!ary_changes_format_line(as_event,
 				     ary_topic_shows_author(watcher->topic, item->record->key),
 				     item->line, item->record, &watchers->text) ||
-	    !ary_buf_reserve(&watchers->text, strlen("\r\n"))) {
+	    !ary_watch_frame_reserve(&watchers->text, watcher->topic->kind)) {
 		watchers->text.size = size;
 		return false;
 	}

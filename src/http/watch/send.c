@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "api/changes/feed.h"
 #include "api/rate/rate.h"
 #include "base/alloc.h"
 #include "base/check.h"
@@ -37,9 +38,29 @@ bool ary_watch_frame_begin(struct ary_buf *out)
 	return true;
 }
 
-bool ary_watch_frame_end(struct ary_buf *text, bool is_chunked, bool is_last,
+bool ary_watch_frame_reserve(struct ary_buf *text, struct ary_topic_kind kind)
+{
+	return ary_buf_reserve(
+		text, strlen("\r\n") + (kind.is_gzip ? ary_gzip_frame_overhead(text->size) : 0));
+}
+
+/* Turns the text of a frame into gzip. False: out of memory. */
+static bool encode(struct ary_buf *text, const struct ary_watch_framing *framing,
+		   struct ary_gzip_sum *sum_out)
+{
+	return ary_gzip_frame(text, CHUNK_HEAD_BYTES, framing->limits, sum_out) &&
+	       (!framing->is_last ||
+		ary_gzip_put_trailer(ary_gzip_sum_add(framing->sent_sum, *sum_out), text));
+}
+
+bool ary_watch_frame_end(struct ary_buf *text, const struct ary_watch_framing *framing,
 			 struct ary_watch_frame *out)
 {
+	const bool is_chunked = framing->kind.is_chunked;
+	struct ary_gzip_sum sum = {0};
+
+	if (framing->kind.is_gzip && !encode(text, framing, &sum))
+		return false;
 	char head[CHUNK_HEAD_BYTES + 1];
 	size_t text_bytes = text->size - CHUNK_HEAD_BYTES;
 	size_t start = CHUNK_HEAD_BYTES;
@@ -52,13 +73,36 @@ bool ary_watch_frame_end(struct ary_buf *text, bool is_chunked, bool is_last,
 		start -= head_bytes;
 		memcpy(text->data + start, head, head_bytes);
 	}
-	if (is_chunked && is_last && !ary_buf_append(text, ary_bytes_of("0\r\n\r\n")))
+	if (is_chunked && framing->is_last && !ary_buf_append(text, ary_bytes_of("0\r\n\r\n")))
 		return false;
 	*out = (struct ary_watch_frame){
 		.text = text,
 		.bytes = {text->data + start, text->size - start},
+		.gzip_sum = sum,
 	};
 	return true;
+}
+
+bool ary_watch_frame_head(struct ary_buf *head, struct ary_topic_kind kind,
+			  struct ary_watch_frame *out)
+{
+	struct ary_buf body = {0};
+	struct ary_gzip_sum sum = {0};
+	bool fits = !kind.is_gzip || ary_gzip_put_header(&body);
+	size_t start = body.size;
+
+	if (fits && kind.are_events)
+		fits = ary_buf_append(&body, ary_bytes_of(ARY_CHANGES_RETRY));
+	if (fits && kind.is_gzip)
+		fits = ary_gzip_frame(&body, start, (struct ary_gzip_limits){0}, &sum);
+	if (fits && body.size > 0)
+		fits = (!kind.is_chunked || ary_buf_printf(head, "%zx\r\n", body.size)) &&
+		       ary_buf_append(head, ary_buf_view(&body)) &&
+		       (!kind.is_chunked || ary_buf_append(head, ary_bytes_of("\r\n")));
+	ary_buf_release(&body);
+	if (fits)
+		*out = (struct ary_watch_frame){head, ary_buf_view(head), .gzip_sum = sum};
+	return fits;
 }
 
 static void unref_chunk(struct ary_watch_chunk *chunk)
@@ -160,8 +204,8 @@ static bool send_some(struct ary_watchers *watchers, struct ary_watcher *watcher
 	return true;
 }
 
-enum ary_sent ary_watcher_send(struct ary_watchers *watchers, struct ary_watcher *watcher,
-			       struct ary_watch_frame *frame)
+static enum ary_sent send_frame(struct ary_watchers *watchers, struct ary_watcher *watcher,
+				struct ary_watch_frame *frame)
 {
 	struct ary_bytes bytes = frame->bytes;
 	size_t sent;
@@ -193,6 +237,16 @@ enum ary_sent ary_watcher_send(struct ary_watchers *watchers, struct ary_watcher
 	watcher->rest = (struct ary_bytes){bytes.data + sent, bytes.size - sent};
 	block(watchers, watcher);
 	return ARY_SENT_LATER;
+}
+
+enum ary_sent ary_watcher_send(struct ary_watchers *watchers, struct ary_watcher *watcher,
+			       struct ary_watch_frame *frame)
+{
+	enum ary_sent sent = send_frame(watchers, watcher, frame);
+
+	if (frame->gzip_sum.size > 0 && (sent == ARY_SENT_ALL || sent == ARY_SENT_LATER))
+		watcher->gzip_sum = ary_gzip_sum_add(watcher->gzip_sum, frame->gzip_sum);
+	return sent;
 }
 
 /* Sends more of WATCHER's buffered chunk. True: all of it is sent. False: WATCHER is still blocked,

@@ -216,18 +216,25 @@ static void add_change(void *context, struct ary_topic *topic)
 
 /* ---- Fan-out ---- */
 
+/* Whether the frame that the watchers of TOPIC share ends their replies. With gzip, each watcher
+ * needs a trailer of its own. */
+static bool shares_last_frame(const struct ary_watchers *watchers, const struct ary_topic *topic)
+{
+	return watchers->is_draining && !topic->kind.is_gzip;
+}
+
 /* Sends the text FRAME to WATCHER, which follows the live feed and has all changes up to seq
  * FROM. */
 static void deliver(struct ary_watchers *watchers, struct ary_watcher *watcher,
 		    struct ary_watch_frame *frame, uint64_t from)
 {
-	watcher->is_last = watchers->is_draining;
+	watcher->is_last = shares_last_frame(watchers, watcher->topic);
 	switch (ary_watcher_send(watchers, watcher, frame)) {
 	case ARY_SENT_ALL:
 		watcher->has_sent_change = true;
 		if (watcher->is_last)
 			ary_watcher_finish(watchers, watcher);
-		else if (watcher->until_ms > 0)
+		else if (watcher->until_ms > 0 || watchers->is_draining)
 			ary_watcher_end(watchers, watcher, true);
 		break;
 	case ARY_SENT_LATER:
@@ -257,11 +264,12 @@ static bool finish_text(struct ary_watchers *watchers, struct ary_topic *topic,
 			struct ary_watch_frame *out)
 {
 	struct ary_feed_mark mark = ary_watchers_mark(watchers, topic, watchers->live_seq);
+	const struct ary_watch_framing framing = {.kind = topic->kind,
+						  .is_last = shares_last_frame(watchers, topic)};
 
 	return !topic->is_too_long &&
 	       ary_changes_format_mark(topic->kind.are_events, &mark, &topic->text) &&
-	       ary_watch_frame_end(&topic->text, topic->kind.is_chunked, watchers->is_draining,
-				   out);
+	       ary_watch_frame_end(&topic->text, &framing, out);
 }
 
 /* Ends the replies to the watchers of TOPIC, because its keys have moved to another shard. These

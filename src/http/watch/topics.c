@@ -127,7 +127,8 @@ static bool grow(struct ary_topics *topics)
 static bool is_kind(const struct ary_topic *topic, struct ary_topic_kind kind)
 {
 	return topic->kind.is_key == kind.is_key && topic->kind.are_events == kind.are_events &&
-	       topic->kind.is_chunked == kind.is_chunked && topic->kind.grant == kind.grant;
+	       topic->kind.is_chunked == kind.is_chunked && topic->kind.is_gzip == kind.is_gzip &&
+	       topic->kind.grant == kind.grant;
 }
 
 static struct ary_topic *find(const struct ary_topics *topics, uint64_t hash,

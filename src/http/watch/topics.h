@@ -32,6 +32,7 @@ struct ary_topic_kind {
 	/* true: Server-Sent Events; false: JSON lines (api/changes/feed_format.h) */
 	bool are_events;
 	bool is_chunked;
+	bool is_gzip;
 	struct ary_grant *grant; /* the permissions of the topic's clients; or NULL */
 };
 

@@ -143,19 +143,25 @@ static void attach_store(struct ary_watchers *watchers, struct ary_store *store)
 	ary_visibility_set_listener(store, (struct ary_visibility_listener){notify, watchers});
 }
 
+static struct ary_topic_kind kind_of(const struct ary_subscription *subscription)
+{
+	return (struct ary_topic_kind){.are_events = subscription->changes.is_sse,
+				       .is_chunked = subscription->is_chunked,
+				       .is_gzip = subscription->changes.is_gzip,
+				       .grant = subscription->changes.grant};
+}
+
 /* Makes a watcher of SUBSCRIPTION, and takes its `usage`. NULL: there is no memory for it. */
 static struct ary_watcher *create_watcher(struct ary_watchers *watchers,
 					  struct ary_subscription *subscription)
 {
 	const struct ary_changes *changes = &subscription->changes;
-	const struct ary_topic_kind kind = {.are_events = changes->is_sse,
-					    .is_chunked = subscription->is_chunked,
-					    .grant = changes->grant};
 	struct ary_watcher *watcher = ary_try_alloc_zeroed(sizeof(*watcher));
 
 	if (watcher == NULL)
 		return NULL;
-	watcher->topic = ary_topics_acquire(&watchers->topics, kind, changes->prefix);
+	watcher->topic =
+		ary_topics_acquire(&watchers->topics, kind_of(subscription), changes->prefix);
 	if (watcher->topic == NULL ||
 	    !ary_poller_add(&watchers->poller, subscription->fd, watcher)) {
 		if (watcher->topic != NULL)
@@ -196,18 +202,6 @@ static void refuse(struct ary_watchers *watchers, struct ary_subscription *subsc
 	ary_watchers_free_slot(watchers);
 }
 
-/* For a stream of Server-Sent Events, appends their `retry` field (the reconnect delay) after the
- * head of the reply. Returns false if out of memory. */
-static bool write_beginning(struct ary_subscription *subscription)
-{
-	if (!subscription->changes.is_sse)
-		return true;
-	if (!subscription->is_chunked)
-		return ary_buf_append(&subscription->head, ary_bytes_of(ARY_CHANGES_RETRY));
-	return ary_buf_printf(&subscription->head, "%zx\r\n%s\r\n", strlen(ARY_CHANGES_RETRY),
-			      ARY_CHANGES_RETRY);
-}
-
 /* A reply that ends by itself, such as a backup, never yields its memory to the keys. */
 static void open_meter(const struct ary_watchers *watchers, struct ary_watcher *watcher)
 {
@@ -221,12 +215,12 @@ static void open_meter(const struct ary_watchers *watchers, struct ary_watcher *
 /* Takes SUBSCRIPTION: creates its watcher and sends the head of the reply, or refuses it. */
 static void subscribe(struct ary_watchers *watchers, struct ary_subscription *subscription)
 {
-	struct ary_watch_frame frame = {.text = &subscription->head};
+	struct ary_watch_frame frame = {0};
 	struct ary_watcher *watcher = NULL;
 
 	attach_store(watchers, subscription->changes.store);
 	if (!watchers->is_aborting && !ary_grant_is_revoked(subscription->changes.grant) &&
-	    write_beginning(subscription))
+	    ary_watch_frame_head(&subscription->head, kind_of(subscription), &frame))
 		watcher = create_watcher(watchers, subscription);
 	if (watcher == NULL) {
 		refuse(watchers, subscription);
@@ -234,7 +228,6 @@ static void subscribe(struct ary_watchers *watchers, struct ary_subscription *su
 	}
 	open_meter(watchers, watcher);
 	ary_sender_init(&watcher->sender, watcher->fd, watchers->options.reply_timeout_ms);
-	frame.bytes = ary_buf_view(&subscription->head);
 	watcher->state = ARY_WATCHER_UNSYNCED;
 	ary_watcher_add(watchers, watcher);
 	if (ary_watcher_send(watchers, watcher, &frame) == ARY_SENT_ALL)

@@ -9,6 +9,9 @@
  * synced watchers. A watcher that is behind (new, slow, or making a backup) is unsynced: it reads
  * the log through a feed of its own until it has caught up.
  *
+ * With gzip, each chunk is compressed by itself (base/gzip.h), so no watcher holds zlib's state.
+ * After its first Mark, a watcher gets stored blocks, which cost the fan-out next to nothing.
+ *
  * Backpressure: if a socket is full, the thread buffers at most one chunk for it, and reads the log
  * again later. A watcher is disconnected if it takes nothing for `reply_timeout_ms`, or if there is
  * no memory for its chunk, or if another needs that memory. A feed that lacks the memory to read a

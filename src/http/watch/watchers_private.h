@@ -18,6 +18,7 @@
 #include <sys/queue.h>
 
 #include "api/auth/tokens.h"
+#include "base/gzip.h"
 #include "env/thread.h"
 #include "http/watch/schedule.h"
 #include "http/watch/timer_wheel.h"
@@ -78,6 +79,7 @@ struct ary_watcher {
 	void *end_context;
 	struct ary_rate_usage usage; /* owned */
 	struct ary_schedule_share share;
+	struct ary_gzip_sum gzip_sum; /* of the frames that are sent or in `chunk` */
 	int fd;
 	enum ary_watcher_state state;
 	bool follows;
@@ -93,6 +95,7 @@ struct ary_watcher {
 	 * `forbids_reset`. Cleared at its first Mark. */
 	bool may_reset;
 	bool allows_resync;
+	bool has_had_mark;   /* it is past its first sync, so gzip frames are only stored */
 	bool is_warm;	     /* `feed` is not suspended between chunks */
 	bool is_wide;	     /* its socket pair may hold ARY_BUFFERS_WIDE_BYTES */
 	bool is_last;	     /* the chunk made last contains the end of the reply */
@@ -161,13 +164,14 @@ void ary_watchers_free_slot(struct ary_watchers *watchers);
 /* ---- send.c ---- */
 
 /* A frame: the text of one send to one or many watchers, as Server-Sent Events or JSON lines. It is
- * one HTTP chunk if their replies are chunked. */
+ * one HTTP chunk if their replies are chunked, and one frame of base/gzip.h with gzip. */
 struct ary_watch_frame {
 	/* The buffer with the text. If a socket does not take all of it, its memory is moved into
 	 * `chunk`, to be sent later. */
 	struct ary_buf *text;
 	struct ary_bytes bytes; /* the part of `text` to send */
 	struct ary_watch_chunk *chunk;
+	struct ary_gzip_sum gzip_sum; /* all zero without gzip */
 	bool is_optional; /* the frame may be left out for a watcher whose socket is already full */
 	bool is_fanned_out; /* it goes to several watchers */
 	bool has_priority;  /* the budget had room before the read, and cannot refuse now */
@@ -184,10 +188,27 @@ enum ary_sent {
  * an HTTP chunk header. Returns false if out of memory. */
 ARY_MUST_CHECK bool ary_watch_frame_begin(struct ary_buf *out);
 
-/* Ends the frame that was begun in TEXT, and describes it in OUT. Adds the HTTP chunk framing if
- * IS_CHUNKED. IS_LAST: the reply ends with this frame. False: out of memory. */
-ARY_MUST_CHECK bool ary_watch_frame_end(struct ary_buf *text, bool is_chunked, bool is_last,
+/* Makes room to end the frame in TEXT, which is not the last one, for watchers of KIND. False: out
+ * of memory. */
+ARY_MUST_CHECK bool ary_watch_frame_reserve(struct ary_buf *text, struct ary_topic_kind kind);
+
+struct ary_watch_framing {
+	struct ary_topic_kind kind;
+	bool is_last; /* the reply ends with this frame */
+	/* These two are for gzip. A last frame has the trailer, so it cannot be shared. */
+	struct ary_gzip_limits limits;
+	struct ary_gzip_sum sent_sum; /* of the reply so far, if `is_last` */
+};
+
+/* Ends the frame that was begun in TEXT, and describes it in OUT. False: out of memory. */
+ARY_MUST_CHECK bool ary_watch_frame_end(struct ary_buf *text,
+					const struct ary_watch_framing *framing,
 					struct ary_watch_frame *out);
+
+/* Appends the first bytes of a body of KIND to HEAD, the head of the reply: the gzip header, and
+ * the reconnect delay of Server-Sent Events. Describes HEAD in OUT. False: out of memory. */
+ARY_MUST_CHECK bool ary_watch_frame_head(struct ary_buf *head, struct ary_topic_kind kind,
+					 struct ary_watch_frame *out);
 void ary_watch_frame_release(struct ary_watch_frame *frame);
 
 enum ary_sent ary_watcher_send(struct ary_watchers *watchers, struct ary_watcher *watcher,

@@ -93,6 +93,7 @@ class Watch {
 
   /**
    * Asks for events, because they leave out long values. The server sends one every 15 seconds.
+   * `compress=allowed` lets it use gzip, which `fetch` accepts and decodes by itself.
    * Aborts the request when the caller leaves. If only the body is cancelled, Firefox keeps the
    * connection until the next event.
    * @param {string} path
@@ -101,7 +102,7 @@ class Watch {
   async *#stream(path, mayResync) {
     const request = new AbortController()
     const abort = () => request.abort()
-    const type = 'text/event-stream' + (mayResync ? ';resync=allowed' : '')
+    const type = 'text/event-stream;compress=allowed' + (mayResync ? ';resync=allowed' : '')
     const options = {headers: {Accept: type}, signal: request.signal}
     this.#signal.addEventListener('abort', abort)
     try {

@@ -58,6 +58,7 @@ static void open_api(struct service *service, const struct service_options *chos
 		.header_fields_max = HEADER_FIELDS_MAX,
 		.flight_bytes_max = chosen->flight_bytes_max,
 		.watchers_max = chosen->watchers_max,
+		.gzip_bytes_min = 1024,
 		.version = "1.2.3",
 	};
 

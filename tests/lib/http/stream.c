@@ -99,6 +99,24 @@ static int next_of_body(struct stream *stream, long long end_ms)
 	return next_byte(stream, end_ms);
 }
 
+/* The next byte of the body, without its Content-Encoding. */
+static int next_of_text(struct stream *stream, long long end_ms)
+{
+	while (stream->decoded.size == 0) {
+		int next = next_of_body(stream, end_ms);
+		uint8_t byte = (uint8_t)next;
+		struct ary_bytes packed = {&byte, 1};
+
+		stream->body_bytes += next >= 0;
+		if (next < 0 || stream->gunzip == NULL)
+			return next;
+		if (ary_gunzip_inflate(stream->gunzip, &packed, &stream->decoded, NULL) != ARY_OK)
+			return -1;
+	}
+	stream->decoded.size--;
+	return *stream->decoded.data++;
+}
+
 static void read_head(struct stream *stream)
 {
 	long long end_ms = test_now_ms() + WIRE_TIMEOUT_MS;
@@ -120,6 +138,8 @@ static void read_head(struct stream *stream)
 	    sscanf(stream->head, "HTTP/1.1 %d", &stream->status) != 1)
 		return;
 	stream->is_chunked = strstr(stream->head, "\nTransfer-Encoding: chunked\r") != NULL;
+	if (strstr(stream->head, "\nContent-Encoding: gzip\r") != NULL)
+		stream->gunzip = ary_gunzip_open();
 	const char *length = strstr(stream->head, "\nContent-Length:");
 	stream->length_left = length != NULL ? strtoul(strchr(length, ':') + 1, NULL, 10) : 0;
 }
@@ -155,12 +175,13 @@ void stream_open(struct stream *stream, int port, const char *target, const char
 void stream_close(struct stream *stream)
 {
 	wire_close(stream->fd);
+	ary_gunzip_close(stream->gunzip);
 	free(stream->head);
 	free(stream->line);
 }
 
 const char *stream_next(struct stream *stream, int timeout_ms)
 {
-	return read_line(stream, test_now_ms() + timeout_ms, next_of_body) >= 0 ? stream->line
+	return read_line(stream, test_now_ms() + timeout_ms, next_of_text) >= 0 ? stream->line
 										: NULL;
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* A streaming client of GET /changes, which reads the response line by line as it arrives.
+ * It decodes gzip.
  *
  * Threads: any, each with its own stream. Nothing here fails a test: the results report errors. */
 #ifndef TESTS_LIB_HTTP_STREAM_H
@@ -8,14 +9,19 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "base/gzip.h"
+
 struct stream {
 	int fd;
 	char *head; /* of the response, NUL-terminated; NULL: no response came */
 	int status; /* 0: no response came */
 	bool is_chunked;
-	size_t chunk_left;  /* bytes of the present chunk that were not read yet */
-	size_t length_left; /* the same for Content-Length */
-	bool is_complete;   /* the last chunk came, or an unchunked response has ended */
+	size_t chunk_left;	   /* bytes of the present chunk that were not read yet */
+	size_t length_left;	   /* the same for Content-Length */
+	bool is_complete;	   /* the last chunk came, or an unchunked response has ended */
+	size_t body_bytes;	   /* read so far, as they were sent */
+	struct ary_gunzip *gunzip; /* NULL: the body is not gzip */
+	struct ary_bytes decoded;  /* from `gunzip`, and not read yet */
 	char *line;
 	size_t line_capacity;
 	char bytes[4096]; /* received, and not read yet */

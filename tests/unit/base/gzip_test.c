@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: an independent decoder restores the compressed bytes, compression is deterministic, and
- * a failed allocation leaves the buffer unchanged. */
+ * a failed allocation leaves the buffer unchanged. A frame of a stream decodes at once. */
 /* Tier: asan */
 #include <stdlib.h>
 #include <string.h>
@@ -87,4 +87,134 @@ TEST(gzip_out_of_memory_leaves_the_output_buffer_unchanged)
 		ary_buf_release(&out);
 	}
 	assert_true(nth > 4);
+}
+
+/* ---- Streams ---- */
+
+enum { PLENTY_BYTES = 16 << 20 };
+
+/* Appends the frame of TEXT to STREAM, and adds it to *SUM. Returns the size of the frame. */
+static size_t add_frame(struct ary_buf *stream, struct ary_bytes text,
+			struct ary_gzip_limits limits, struct ary_gzip_sum *sum)
+{
+	size_t start = stream->size;
+	struct ary_gzip_sum frame;
+
+	assert_true(ary_buf_append(stream, text));
+	assert_true(ary_gzip_frame(stream, start, limits, &frame));
+	assert_true(stream->size - start <= text.size + ary_gzip_frame_overhead(text.size));
+	*sum = ary_gzip_sum_add(*sum, frame);
+	return stream->size - start;
+}
+
+/* DECODER must yield all of TEXT for FRAME, without any later byte. */
+static void expect_decoded(struct ary_gunzip *decoder, struct ary_bytes frame,
+			   struct ary_bytes text)
+{
+	struct ary_bytes out;
+
+	do {
+		assert_int_equal(ary_gunzip_inflate(decoder, &frame, &out, NULL), ARY_OK);
+		assert_true(ary_bytes_start_with(text, out));
+		text = ary_bytes_skip(text, out.size);
+	} while (out.size > 0);
+	assert_int_equal(text.size, 0);
+	assert_false(ary_gunzip_is_complete(decoder));
+}
+
+TEST(frames_of_all_sizes_and_limits_decode_at_once_and_form_one_member)
+{
+	static const size_t sizes[] = {1, 0, 511, 512, 65534, 65535, 65536, 131070, 131071, 200000};
+	static const size_t limits[] = {0, 512, 65535, 140000, LARGE_BYTES};
+	enum { SIZES = sizeof(sizes) / sizeof(sizes[0]), LIMITS = 5 };
+	struct ary_gunzip *decoder = ary_gunzip_open();
+	struct ary_buf stream = {0}, all = {0};
+	struct ary_gzip_sum sum = {0};
+	struct ary_budget budget;
+	size_t decoded = 0;
+
+	ary_budget_init(&budget, PLENTY_BYTES);
+	assert_true(ary_gzip_put_header(&stream));
+	for (size_t i = 0; i < (size_t)2 * SIZES * LIMITS; i++) {
+		size_t size = sizes[i / 2 % SIZES];
+		struct ary_bytes text = {large + (i % 2 == 0 ? 0 : LARGE_BYTES - size), size};
+
+		add_frame(&stream, text, (struct ary_gzip_limits){limits[i / 2 / SIZES], &budget},
+			  &sum);
+		expect_decoded(decoder, ary_bytes_skip(ary_buf_view(&stream), decoded), text);
+		decoded = stream.size;
+		assert_true(ary_buf_append(&all, text));
+	}
+	assert_true(ary_gzip_put_trailer(sum, &stream));
+	struct ary_buf unpacked = gunzip(ary_buf_view(&stream));
+	assert_true(ary_bytes_equal(ary_buf_view(&unpacked), ary_buf_view(&all)));
+	assert_int_equal(ary_budget_used(&budget), 0);
+	ary_buf_release(&unpacked);
+	ary_buf_release(&all);
+	ary_buf_release(&stream);
+	ary_gunzip_close(decoder);
+}
+
+static size_t frame_bytes(size_t text_bytes, struct ary_gzip_limits limits)
+{
+	struct ary_buf stream = {0};
+	struct ary_gzip_sum sum = {0};
+	size_t size = add_frame(&stream, (struct ary_bytes){large, text_bytes}, limits, &sum);
+
+	ary_buf_release(&stream);
+	return size;
+}
+
+TEST(frame_is_compressed_only_up_to_its_limit_and_within_half_the_budget)
+{
+	struct ary_budget budget;
+
+	ary_budget_init(&budget, PLENTY_BYTES);
+	assert_in_range(frame_bytes(60000, (struct ary_gzip_limits){60000, &budget}), 1, 1000);
+	assert_in_range(frame_bytes(60000, (struct ary_gzip_limits){20000, &budget}), 40000, 41000);
+	assert_int_equal(frame_bytes(60000, (struct ary_gzip_limits){0}), 60010);
+	ary_budget_charge(&budget, PLENTY_BYTES / 2 - 100000);
+	assert_int_equal(frame_bytes(60000, (struct ary_gzip_limits){60000, &budget}), 60010);
+}
+
+TEST(frame_is_stored_if_any_allocation_for_zlib_fails)
+{
+	const struct ary_bytes text = {large, 60000};
+	unsigned long nth = 0;
+	struct ary_budget budget;
+
+	ary_budget_init(&budget, PLENTY_BYTES);
+	for (bool ran_out = true; ran_out;) {
+		struct ary_buf stream = {0};
+		struct ary_gzip_sum sum = {0};
+
+		assert_true(ary_gzip_put_header(&stream) &&
+			    ary_buf_reserve(&stream, 2 * text.size));
+		ary_alloc_fail_at(++nth, 0);
+		size_t size = add_frame(&stream, text, (struct ary_gzip_limits){text.size, &budget},
+					&sum);
+		ran_out = ary_alloc_failed();
+		ary_alloc_fail_at(0, 0);
+		assert_int_equal(size > text.size, ran_out);
+		assert_true(ary_gzip_put_trailer(sum, &stream));
+		struct ary_buf unpacked = gunzip(ary_buf_view(&stream));
+		assert_true(ary_bytes_equal(ary_buf_view(&unpacked), text));
+		ary_buf_release(&unpacked);
+		ary_buf_release(&stream);
+	}
+	assert_true(nth > 4);
+	assert_int_equal(ary_budget_used(&budget), 0);
+}
+
+TEST(frame_that_cannot_grow_leaves_its_text_unchanged)
+{
+	struct ary_buf buf = {0};
+	struct ary_gzip_sum sum;
+
+	assert_true(ary_buf_append(&buf, (struct ary_bytes){large, 60000}));
+	ary_alloc_fail_at(1, 0);
+	assert_false(ary_gzip_frame(&buf, 0, (struct ary_gzip_limits){0}, &sum));
+	ary_alloc_fail_at(0, 0);
+	assert_true(ary_bytes_equal(ary_buf_view(&buf), (struct ary_bytes){large, 60000}));
+	ary_buf_release(&buf);
 }

@@ -12,6 +12,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/gzip.h"
+#include "lib/gunzip.h"
 #include "lib/http/service.h"
 #include "lib/test.h"
 #include "store/history/worker.h"
@@ -62,17 +64,23 @@ static bool send_some(int fd, struct ary_bytes *rest)
 	return rest->size == 0;
 }
 
-static struct client ask(const char *request, const char *body)
+static struct client ask_with(const char *request, const char *headers, const char *body)
 {
 	struct client client = {.fd = service_connect(&service)};
 	struct ary_buf text = {0};
 
-	assert_true(ary_buf_printf(&text, "%s HTTP/1.0\r\nHost: h\r\nContent-Length: %zu\r\n\r\n%s",
-				   request, strlen(body), body));
+	assert_true(ary_buf_printf(&text,
+				   "%s HTTP/1.0\r\nHost: h\r\n%sContent-Length: %zu\r\n\r\n%s",
+				   request, headers, strlen(body), body));
 	struct ary_bytes rest = ary_buf_view(&text);
 	AWAIT(send_some(client.fd, &rest));
 	ary_buf_release(&text);
 	return client;
+}
+
+static struct client ask(const char *request, const char *body)
+{
+	return ask_with(request, "", body);
 }
 
 /* Returns false once the connection has ended. */
@@ -215,6 +223,56 @@ TEST(history_stream_that_fails_midway_ends_without_its_final_progress_mark)
 
 	ary_history_worker_stop(service.store);
 	assert_false(finish(&client, "\"Mark\""));
+}
+
+/* As begin_slowly, for a client that allows gzip. *BODY_OUT is the offset of the body. */
+static struct client begin_slowly_in_gzip(size_t *body_out)
+{
+	reads = 0;
+	reads_max = 0;
+	struct client client = ask_with("GET /changes?undo=1",
+					"Accept: */*;compress=allowed\r\nAccept-Encoding: gzip\r\n",
+					"");
+	const struct ary_buf *response = &client.response;
+
+	make_heartbeat_due();
+	step_until(&client, "\r\n\r\n\x1f\x8b");
+	*body_out = (size_t)((uint8_t *)memmem(response->data, response->size, "\x1f\x8b", 2) -
+			     response->data);
+	return client;
+}
+
+TEST(history_stream_in_gzip_has_its_heartbeats_in_the_one_member)
+{
+	size_t start;
+	struct client client = begin_slowly_in_gzip(&start);
+
+	reads_max = UINT_MAX;
+	AWAIT(!receive(&client));
+	struct ary_buf text = gunzip(ary_bytes_skip(ary_buf_view(&client.response), start));
+	assert_int_equal(text.data[0], '\n');
+	assert_non_null(memmem(text.data, text.size, "\"Mark\"", 6));
+	assert_true(client.response.size < text.size / 4);
+	ary_buf_release(&text);
+	leave(&client);
+}
+
+TEST(history_stream_in_gzip_that_fails_midway_has_no_trailer)
+{
+	struct ary_gunzip *decoder = ary_gunzip_open();
+	struct ary_bytes text;
+	size_t start;
+	struct client client = begin_slowly_in_gzip(&start);
+
+	ary_history_worker_stop(service.store);
+	reads_max = UINT_MAX;
+	AWAIT(!receive(&client));
+	struct ary_bytes packed = ary_bytes_skip(ary_buf_view(&client.response), start);
+	while (packed.size > 0)
+		assert_int_equal(ary_gunzip_inflate(decoder, &packed, &text, NULL), ARY_OK);
+	assert_false(ary_gunzip_is_complete(decoder));
+	ary_gunzip_close(decoder);
+	leave(&client);
 }
 
 TEST(history_scan_stops_when_its_client_disconnects)

@@ -16,6 +16,7 @@
 #include "api/changes/feed.h"
 #include "base/alloc.h"
 #include "base/diag.h"
+#include "base/gzip.h"
 #include "base/memory/memory.h"
 #include "env/env.h"
 #include "env/thread.h"
@@ -26,7 +27,8 @@
 
 enum {
 	KEYS = 12,
-	CLIENTS = 8,
+	CLIENTS = 12,
+	PLAIN_CLIENTS = 6, /* the others get gzip, and need memory to decode it */
 	STEPS = 6000,
 	WRITES_MAX = STEPS,
 	SOCKET_BYTES = 4096, /* so little that clients often block */
@@ -47,6 +49,8 @@ struct client {
 	int fd;
 	const char *prefix;
 	bool is_backup;
+	bool is_gzip;
+	struct ary_gunzip *gunzip;
 	unsigned values[KEYS]; /* 0: missing */
 	uint64_t seq;	       /* of the last line that was applied */
 	uint64_t mark;	       /* of the last Mark */
@@ -96,7 +100,8 @@ static void enter(struct fixture *fixture, struct client *client)
 	struct ary_changes changes = {.store = fixture->store.store,
 				      .after = client->seq,
 				      .prefix = ary_bytes_of(client->prefix),
-				      .follows = !client->is_backup};
+				      .follows = !client->is_backup,
+				      .is_gzip = client->is_gzip};
 	struct ary_subscription *subscription = ary_subscription_create(&changes);
 	const int bytes = SOCKET_BYTES;
 	int ends[2];
@@ -106,6 +111,7 @@ static void enter(struct fixture *fixture, struct client *client)
 	assert_int_equal(setsockopt(ends[0], SOL_SOCKET, SO_SNDBUF, &bytes, sizeof(bytes)), 0);
 	assert_true(ary_budget_take(&fixture->slots, 1));
 	subscription->fd = ends[0];
+	client->gunzip = client->is_gzip ? ary_gunzip_open() : NULL;
 	client->fd = ends[1];
 	client->size = 0;
 	ary_watchers_subscribe(fixture->watchers, subscription);
@@ -178,27 +184,39 @@ static void apply_write(struct client *client, const struct write *write)
 	client->mark = write->seq;
 }
 
-/* Reads up to SIZE bytes. False: the connection has ended. */
-static bool take(struct fixture *fixture, struct client *client, size_t size)
+static void take_text(struct fixture *fixture, struct client *client, struct ary_bytes text)
 {
-	char bytes[LINE_BYTES];
-	ssize_t got = recv(client->fd, bytes, size < sizeof(bytes) ? size : sizeof(bytes), 0);
-
-	for (ssize_t i = 0; i < got; i++) {
+	for (size_t i = 0; i < text.size; i++) {
 		assert_true(client->size < sizeof(client->line));
-		client->line[client->size++] = bytes[i];
-		if (bytes[i] != '\n')
+		client->line[client->size++] = (char)text.data[i];
+		if (text.data[i] != '\n')
 			continue;
 		client->line[client->size - 1] = '\0';
 		client->size = 0;
 		apply(fixture, client, client->line);
 	}
+}
+
+/* Reads up to SIZE bytes. False: the connection has ended. */
+static bool take(struct fixture *fixture, struct client *client, size_t size)
+{
+	uint8_t bytes[LINE_BYTES];
+	ssize_t got = recv(client->fd, bytes, size < sizeof(bytes) ? size : sizeof(bytes), 0);
+	struct ary_bytes packed = {bytes, got > 0 ? (size_t)got : 0}, text = packed;
+
+	do {
+		if (client->is_gzip)
+			assert_int_equal(ary_gunzip_inflate(client->gunzip, &packed, &text, NULL),
+					 0);
+		take_text(fixture, client, text);
+	} while (client->is_gzip && text.size > 0);
 	return got != 0;
 }
 
 static void leave(struct client *client)
 {
 	assert_int_equal(close(client->fd), 0);
+	ary_gunzip_close(client->gunzip);
 }
 
 /* ---- What happens ---- */
@@ -231,7 +249,7 @@ static void fail_once(struct fixture *fixture)
 {
 	ary_alloc_fail_at(1 + draw(4), false);
 	for (int i = 0; i < 3; i++)
-		(void)take(fixture, &fixture->clients[draw(CLIENTS)], LINE_BYTES);
+		(void)take(fixture, &fixture->clients[draw(PLAIN_CLIENTS)], LINE_BYTES);
 	ary_alloc_fail_at(0, false);
 }
 
@@ -318,6 +336,7 @@ static void run_at_random(void)
 	start(fixture);
 	for (int i = 0; i < CLIENTS; i++) {
 		fixture->clients[i].prefix = prefixes[(size_t)i % 4];
+		fixture->clients[i].is_gzip = i >= PLAIN_CLIENTS;
 		enter(fixture, &fixture->clients[i]);
 	}
 	/* Other requests hold some bytes all the time. */
@@ -326,8 +345,13 @@ static void run_at_random(void)
 		step(fixture);
 	catch_up(fixture);
 	ary_budget_give(&fixture->flight_bytes, 4 << 20);
-	for (int i = 0; i < CLIENTS; i++)
+	(void)ary_watchers_drain(fixture->watchers, 1000);
+	for (int i = 0; i < CLIENTS; i++) {
+		/* The decoder checks the trailer, which must not count the dropped frames. */
+		while (take(fixture, &fixture->clients[i], LINE_BYTES))
+			continue;
 		leave(&fixture->clients[i]);
+	}
 	stop(fixture);
 	print_message("%zu writes, %u Marks, %u Resets\n", fixture->write_count, fixture->marks,
 		      fixture->resets);
