@@ -161,6 +161,25 @@ enum ary_status ary_file_read_cached(struct ary_file *file, uint64_t offset, voi
 	return file->env->ops->file_read_cached(file, offset, data, size, read_out, err);
 }
 
+void ary_file_prefetch(struct ary_file *file, uint64_t offset, uint64_t size)
+{
+	if (file->env->ops->file_prefetch != NULL)
+		file->env->ops->file_prefetch(file, offset, size);
+}
+
+const uint8_t *ary_file_find_mapped(struct ary_file *file, uint64_t offset, size_t size)
+{
+	const struct ary_env_ops *ops = file->env->ops;
+
+	return ops->file_find_mapped != NULL ? ops->file_find_mapped(file, offset, size) : NULL;
+}
+
+void ary_file_unmap_pages(struct ary_file *file)
+{
+	if (file->env->ops->file_unmap_pages != NULL)
+		file->env->ops->file_unmap_pages(file);
+}
+
 enum ary_status ary_file_write_at(struct ary_file *file, uint64_t offset, const void *data,
 				  size_t size, size_t *written_out, struct ary_error *err)
 {

@@ -83,6 +83,11 @@ struct ary_env_ops {
 	uint64_t (*monotonic_ns)(struct ary_env *env);
 	enum ary_status (*random)(struct ary_env *env, void *data, size_t size,
 				  struct ary_error *err);
+
+	/* These three only make reads faster. They report no failure, and may be NULL. */
+	void (*file_prefetch)(struct ary_file *file, uint64_t offset, uint64_t size);
+	const uint8_t *(*file_find_mapped)(struct ary_file *file, uint64_t offset, size_t size);
+	void (*file_unmap_pages)(struct ary_file *file);
 };
 
 /* Base structs: an implementation's env, directory and file structs each begin with one of
@@ -185,6 +190,20 @@ ARY_MUST_CHECK enum ary_status ary_file_read_at(struct ary_file *file, uint64_t 
 ARY_MUST_CHECK enum ary_status ary_file_read_cached(struct ary_file *file, uint64_t offset,
 						    void *data, size_t size, size_t *read_out,
 						    struct ary_error *err);
+
+/* Asks the disk for SIZE bytes at OFFSET, which will be read soon. Does not wait for them, but may
+ * wait for the file's metadata or for room in the disk's queue. */
+void ary_file_prefetch(struct ary_file *file, uint64_t offset, uint64_t size);
+
+/* For event loops: returns the address of the SIZE bytes at OFFSET in a memory map of FILE, which
+ * lasts until FILE is closed. Read them at once, and only with ary_mapped_copy. SIZE is above 0.
+ * Returns NULL unless that part of FILE is read often, and was in the page cache within the last
+ * second. Bytes after the end of the file may read as zeros. */
+const uint8_t *ary_file_find_mapped(struct ary_file *file, uint64_t offset, size_t size);
+
+/* Takes the pages that ary_file_find_mapped has mapped out of the resident memory. They stay in the
+ * page cache, and their addresses stay valid. */
+void ary_file_unmap_pages(struct ary_file *file);
 
 /* Writes all SIZE bytes at OFFSET, in as many calls as it takes. On failure *WRITTEN_OUT says how
  * many bytes the system had accepted before; more may have reached the file. */

@@ -244,6 +244,24 @@ static enum ary_status file_read_cached(struct ary_file *file, uint64_t offset, 
 	return file_read_at(file, offset, data, size, read_out, err);
 }
 
+/* Only a hint, so a failure is ignored. To posix_fadvise, a SIZE of 0 means the whole rest. */
+static void file_prefetch(struct ary_file *file, uint64_t offset, uint64_t size)
+{
+	if (size > 0)
+		(void)posix_fadvise(file_of(file)->fd, (off_t)offset, (off_t)size,
+				    POSIX_FADV_WILLNEED);
+}
+
+static const uint8_t *file_find_mapped(struct ary_file *file, uint64_t offset, size_t size)
+{
+	return ary_posix_map_find(file_of(file), offset, size);
+}
+
+static void file_unmap_pages(struct ary_file *file)
+{
+	ary_posix_map_drop_pages(atomic_load(&file_of(file)->map));
+}
+
 static enum ary_status file_write_at(struct ary_file *file, uint64_t offset, const void *data,
 				     size_t size, size_t *written_out, struct ary_error *err)
 {
@@ -364,6 +382,9 @@ struct ary_env *ary_env_posix(void)
 		.file_truncate = file_truncate,
 		.file_sync = file_sync,
 		.file_write_back = file_write_back,
+		.file_prefetch = file_prefetch,
+		.file_find_mapped = file_find_mapped,
+		.file_unmap_pages = file_unmap_pages,
 		.wall_ms = wall_ms,
 		.monotonic_ns = monotonic_ns,
 		.random = fill_random,

@@ -24,7 +24,8 @@ struct posix_file {
 	struct ary_file file;
 	int fd;
 	char *path;
-	struct posix_map *_Atomic map; /* owned: the longest map for mincore; NULL: none yet */
+	struct posix_map *_Atomic map; /* owned: the longest map; NULL: none yet */
+	atomic_bool lacks_map;	       /* mmap was refused for this file */
 	atomic_bool lacks_nowait;      /* RWF_NOWAIT was refused for this file */
 	atomic_bool is_random;	       /* readahead is off */
 };
@@ -46,6 +47,12 @@ int ary_posix_open_directory(int at, const char *path, int more_flags);
  * tell. On Linux the result is always true if the process neither owns the file nor may write it.
  * Threads: any. */
 bool ary_posix_map_is_resident(struct posix_file *file, uint64_t offset, size_t size);
+
+/* ary_file_find_mapped. Threads: any. */
+const uint8_t *ary_posix_map_find(struct posix_file *file, uint64_t offset, size_t size);
+
+/* ary_file_unmap_pages, for the `map` of a file. NULL is fine. Threads: any. */
+void ary_posix_map_drop_pages(struct posix_map *map);
 
 /* Takes MAP, the `map` of a file that no thread reads any more. NULL is fine. */
 void ary_posix_map_release(struct posix_map *map);

@@ -223,14 +223,15 @@ static void *run(void *context)
 }
 
 /* Creates the thread with all signals blocked. A thread inherits the mask of its creator, so no
- * signal can reach it even briefly. */
+ * signal can reach it even briefly. SIGBUS is the exception: a fault that is blocked ends the
+ * process, and env/mapped_copy.h must get it. */
 static int create_blocked(struct ary_thread *thread)
 {
 	sigset_t all;
 	sigset_t before;
 	int result;
 
-	ARY_CHECK(sigfillset(&all) == 0);
+	ARY_CHECK(sigfillset(&all) == 0 && sigdelset(&all, SIGBUS) == 0);
 	ARY_CHECK(pthread_sigmask(SIG_SETMASK, &all, &before) == 0);
 	result = pthread_create(&thread->thread, NULL, run, thread);
 	ARY_CHECK(pthread_sigmask(SIG_SETMASK, &before, NULL) == 0);

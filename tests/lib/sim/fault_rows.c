@@ -55,7 +55,8 @@ const struct fault_row fault_rows[] = {
 
 const size_t fault_row_count = sizeof(fault_rows) / sizeof(fault_rows[0]);
 
-_Static_assert(sizeof(struct ary_env_ops) == FAULT_OPERATIONS * sizeof(void (*)(void)),
+_Static_assert(sizeof(struct ary_env_ops) ==
+		       (FAULT_OPERATIONS + FAULT_HINTS) * sizeof(void (*)(void)),
 	       "an operation has come to the seam, or gone: the table must say how it fails");
 
 /* While memory is out. A merge that could not be taken over ends compacting (IO). */

@@ -134,7 +134,7 @@ static void expect(struct scene *scene, struct ary_file *file, uint64_t offset, 
 	if (expected > 0)
 		assert_memory_equal(got, scene->content + offset, expected);
 	assert_int_equal(asked.offset, offset - offset % scene->page_bytes);
-	assert_string_equal(asked.access, "---s");
+	assert_string_equal(asked.access + 1, "--s");
 }
 
 TEST(cached_read_returns_the_file_contents_at_any_offset)
