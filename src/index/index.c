@@ -116,7 +116,11 @@ static void prefetch_entry(const struct ary_index *index, uint64_t hash)
 	     slot = ary_stripe_after(slot, stripe->capacity)) {
 		if (stripe->tags[slot] != tag)
 			continue;
-		__builtin_prefetch(ary_blob_at(&index->arena, stripe->handles[slot]));
+		const uint8_t *blob =
+			(const void *)ary_blob_at(&index->arena, stripe->handles[slot]);
+
+		__builtin_prefetch(blob);
+		__builtin_prefetch(blob + 48); /* a short key ends in this cache line */
 		return;
 	}
 }
@@ -131,12 +135,9 @@ bool ary_index_get_unlocked(struct ary_index *index, struct ary_bytes key, uint6
 	return handle != 0;
 }
 
-bool ary_index_get(struct ary_index *index, struct ary_bytes key, struct ary_entry *out)
+static bool get_hashed(struct ary_index *index, struct ary_bytes key, uint64_t hash,
+		       struct ary_entry *out)
 {
-	/* An overlong key is not a bug: it can come from a damaged record or from a user. */
-	if (key.size > ARY_INDEX_KEY_BYTES_MAX)
-		return false;
-	uint64_t hash = ary_index_hash(index, key);
 	struct ary_stripe *stripe = ary_index_stripe_of(index, hash);
 
 	ary_rwlock_read(&stripe->lock);
@@ -144,6 +145,49 @@ bool ary_index_get(struct ary_index *index, struct ary_bytes key, struct ary_ent
 
 	ary_rwlock_unlock(&stripe->lock);
 	return found;
+}
+
+bool ary_index_get(struct ary_index *index, struct ary_bytes key, struct ary_entry *out)
+{
+	/* An overlong key is not a bug: it can come from a damaged record or from a user. */
+	return key.size <= ARY_INDEX_KEY_BYTES_MAX &&
+	       get_hashed(index, key, ary_index_hash(index, key), out);
+}
+
+/* Calls PREFETCH for each of COUNT HASHES. The lock keeps the writer from resizing the stripe. */
+static void prefetch_each(struct ary_index *index, const uint64_t *hashes, size_t count,
+			  void (*prefetch)(const struct ary_index *index, uint64_t hash))
+{
+	for (size_t i = 0; i < count; i++) {
+		struct ary_stripe *stripe = ary_index_stripe_of(index, hashes[i]);
+
+		ary_rwlock_read(&stripe->lock);
+		prefetch(index, hashes[i]);
+		ary_rwlock_unlock(&stripe->lock);
+	}
+}
+
+void ary_index_get_many(struct ary_index *index, const struct ary_bytes *keys, size_t count,
+			ary_index_found found, void *context)
+{
+	enum { STEP_KEYS = 32 };
+	uint64_t hashes[STEP_KEYS];
+	struct ary_entry entry;
+
+	for (size_t first = 0; first < count; first += STEP_KEYS) {
+		size_t step = count - first < STEP_KEYS ? count - first : STEP_KEYS;
+
+		for (size_t i = 0; i < step; i++) {
+			hashes[i] = ary_hash(&index->secret, keys[first + i]);
+			__builtin_prefetch(&ary_index_stripe_of(index, hashes[i])->lock, 1);
+			__builtin_prefetch(&ary_index_stripe_of(index, hashes[i])->capacity);
+		}
+		prefetch_each(index, hashes, step, ary_index_prefetch);
+		prefetch_each(index, hashes, step, prefetch_entry);
+		for (size_t i = 0; i < step; i++)
+			if (get_hashed(index, keys[first + i], hashes[i], &entry))
+				found(context, first + i, &entry);
+	}
 }
 
 void ary_index_read(struct ary_index *index, uint32_t handle, struct ary_bytes key,

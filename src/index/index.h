@@ -95,6 +95,14 @@ bool ary_index_get(struct ary_index *index, struct ary_bytes key, struct ary_ent
 bool ary_index_get_unlocked(struct ary_index *index, struct ary_bytes key, uint64_t hash,
 			    struct ary_entry *out);
 
+/* Gets ENTRY, that of the key at POSITION. Is called without a lock. */
+typedef void (*ary_index_found)(void *context, size_t position, const struct ary_entry *entry);
+
+/* As ary_index_get for each of COUNT KEYS in order. Calls FOUND for those that exist. Faster than
+ * single look-ups, because their cache misses overlap. */
+void ary_index_get_many(struct ary_index *index, const struct ary_bytes *keys, size_t count,
+			ary_index_found found, void *context);
+
 /* Sets KEY's entry; copies KEY. *HAD_OUT: whether there was an entry, which is then copied to
  * *OLD_OUT. NO_MEMORY, with the index unchanged; that cannot happen after ary_index_reserve (and
  * ary_index_reserve_timer, for a TTL). */

@@ -63,6 +63,7 @@ void ary_store_options_default(struct ary_store_options *out)
 		.batch_bytes_max = UINT64_C(4) << 20,
 		.gather_us_max = 1000,
 		.preallocate_bytes = UINT64_C(256) << 10,
+		.map_bytes_max = UINT64_C(64) << 30,
 		.checkpoint_bytes_min = UINT64_C(64) << 20,
 		.snapshot_ratio = 8,
 		.snapshot_index_bytes_max = UINT64_MAX,

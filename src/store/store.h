@@ -131,6 +131,8 @@ struct ary_store_options {
 	/* Preallocation: how many bytes (newlines) are written in advance after a segment's end, so
 	 * that the next fsyncs need not store a new file size. 0: none. */
 	uint64_t preallocate_bytes;
+	/* Lists and multi-gets map no segment of a log that has this size (multiread/mapping.h). */
+	uint64_t map_bytes_max;
 	/* The file SNAPSHOT, a checkpoint of the index, is written only if the next open would
 	 * otherwise have to read at least this much of the log. 0: SNAPSHOT is neither written nor
 	 * used. */

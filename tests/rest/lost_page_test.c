@@ -23,9 +23,9 @@ static void name_key(int n, char target[32])
 	snprintf(target, 32, "/keys/k%02d", n);
 }
 
-TEST(truncated_segment_fails_reads_of_the_lost_values_only)
+/* Reads the last value too, so that its page is there when it goes. */
+static void fill(struct rest *rest)
 {
-	struct rest *rest = *state;
 	char value[VALUE_BYTES];
 	char target[32];
 
@@ -34,8 +34,15 @@ TEST(truncated_segment_fails_reads_of_the_lost_values_only)
 		name_key(i, target);
 		rest_expect_put(rest, target, value, sizeof(value), 201);
 	}
-	/* The last one is read before, so that its page is there when it goes. */
 	rest_expect_value(rest, target, value, sizeof(value));
+}
+
+TEST(truncated_segment_fails_reads_of_the_lost_values_only)
+{
+	struct rest *rest = *state;
+	char target[32];
+
+	fill(rest);
 	file_truncate(rest->server->store, "0.log", KEPT_BYTES);
 	/* HEAD reads the log each time, where GET may have the answer that it has sent before. */
 	for (int round = 0; round < 2; round++) {
@@ -46,4 +53,31 @@ TEST(truncated_segment_fails_reads_of_the_lost_values_only)
 		}
 	}
 	rest_expect(rest, "GET", "/readyz", 200);
+}
+
+/* These reads copy from a memory map once their keys are hot, and so meet SIGBUS. */
+static void expect_pages_to_fail_after_truncation(struct rest *rest, const char *lost,
+						  const char *kept)
+{
+	fill(rest);
+	for (int i = 0; i < 20; i++)
+		rest_expect(rest, "GET", lost, 200);
+	file_truncate(rest->server->store, "0.log", KEPT_BYTES);
+	for (int i = 0; i < 20; i++) {
+		rest_expect(rest, "GET", lost, 500);
+		rest_expect(rest, "GET", kept, 200);
+	}
+	rest_expect(rest, "GET", "/readyz", 200);
+}
+
+TEST(truncated_segment_fails_a_hot_list_and_not_the_server)
+{
+	expect_pages_to_fail_after_truncation(*state, "/keys?include=value&start=k10",
+					      "/keys?include=value&limit=1");
+}
+
+TEST(truncated_segment_fails_a_hot_multiget_and_not_the_server)
+{
+	expect_pages_to_fail_after_truncation(*state, "/keys?key=k00&key=k19&key=k07",
+					      "/keys?key=k00");
 }

@@ -72,8 +72,9 @@ static bool take_item(void *context, struct ary_bytes key, uint64_t seq)
 		return skip_key(page, key);
 	size_t folded = folded_size(page->query, key);
 
-	*item = (struct ary_list_page_item){folded > 0 ? folded : key.size, folded > 0,
-					    *page->scanned.entry};
+	*item = (struct ary_list_page_item){.size = folded > 0 ? folded : key.size,
+					    .is_prefix = folded > 0,
+					    .entry = *page->scanned.entry};
 	page->failed = !ary_buf_append(&page->keys, (struct ary_bytes){key.data, item->size});
 	if (page->failed)
 		return false;
@@ -108,31 +109,49 @@ static bool is_full(const struct ary_list_page *page)
 	return page->items_left == 0 || ary_list_writer_is_full(&page->writer);
 }
 
-/* Adds KEY and its value to the page; ENTRY is its index entry. Skips a key that is gone. */
-static enum ary_status add_key(struct ary_list_page *page, struct ary_bytes key,
-			       const struct ary_entry *entry, struct ary_error *err)
+/* Adds the keys among the page's `items` to its multi-read. */
+static enum ary_status plan_reads(struct ary_list_page *page)
 {
-	struct ary_value value;
-	enum ary_status status;
+	size_t offset = 0;
+
+	ary_multiread_clear(&page->reads);
+	for (size_t i = 0; i < page->count; offset += page->items[i++].size) {
+		struct ary_list_page_item *item = &page->items[i];
+		const struct ary_bytes key = {page->keys.data + offset, item->size};
+
+		if (item->is_prefix)
+			continue;
+		enum ary_status status =
+			ary_multiread_add(&page->reads, key, &item->entry, &item->number);
+
+		item->is_gone = status == ARY_NOT_FOUND;
+		if (status != ARY_OK && !item->is_gone)
+			return status;
+	}
+	return ARY_OK;
+}
+
+/* Adds KEY, which is that of ITEM, and its value to the page. Skips a key that is gone. */
+static enum ary_status add_key(struct ary_list_page *page, struct ary_bytes key,
+			       const struct ary_list_page_item *item, struct ary_error *err)
+{
+	struct ary_value *value;
 
 	if (!ary_list_writer_needs_values(&page->writer)) {
 		page->items_left--;
-		ary_list_writer_add_key_only(&page->writer, key, entry->seq);
+		ary_list_writer_add_key_only(&page->writer, key, item->entry.seq);
 		return ARY_OK;
 	}
-	status = ary_listed_charge(entry, &page->call->cold.charge, err);
-	if (status == ARY_OK)
-		status = ary_store_get_listed(page->store, key, entry, page->call->cold.has_slot,
-					      &value, err);
-	if (status == ARY_NOT_FOUND)
+	if (item->is_gone)
 		return ARY_OK;
+	enum ary_status status = ary_multiread_get(&page->reads, item->number, key, &value, err);
+
 	if (status != ARY_OK)
-		return status;
+		return status == ARY_NOT_FOUND ? ARY_OK : status;
 	page->items_left--;
 	page->writer.with_by = page->query->with_by &&
 			       ary_access_has(page->call, ARY_PERMISSION_WRITE, key);
-	ary_list_writer_add_key(&page->writer, key, &value);
-	ary_value_release(&value);
+	ary_list_writer_add_key(&page->writer, key, value);
 	return ARY_OK;
 }
 
@@ -156,7 +175,7 @@ static enum ary_status write_item(struct ary_list_page *page, struct ary_bytes k
 		page->items_left--;
 		ary_list_writer_add_prefix(&page->writer, key);
 	} else {
-		status = add_key(page, key, &item->entry, err);
+		status = add_key(page, key, item, err);
 	}
 	return status == ARY_OK ? advance(page, key, item->is_prefix) : status;
 }
@@ -166,7 +185,8 @@ static enum ary_status write_item(struct ary_list_page *page, struct ary_bytes k
 static enum ary_status write_step(struct ary_list_page *page, struct ary_bytes *key_out,
 				  struct ary_error *err)
 {
-	enum ary_status status = ARY_OK;
+	enum ary_status status = ary_list_writer_needs_values(&page->writer) ? plan_reads(page)
+									     : ARY_OK;
 	size_t offset = 0;
 
 	for (size_t i = 0; i < page->count && status == ARY_OK && !is_full(page); i++) {
@@ -215,6 +235,9 @@ enum ary_status ary_list_page_build(struct ary_list_page *page, struct ary_buf *
 
 	page->keys_seen = 0;
 	page->search_cost = 0;
+	page->reads = (struct ary_multiread){.store = page->store,
+					     .may_block = page->call->cold.has_slot,
+					     .charge = &page->call->cold.charge};
 	do {
 		status = take_step(page, page->items_left);
 		if (status == ARY_OK)
@@ -222,6 +245,7 @@ enum ary_status ary_list_page_build(struct ary_list_page *page, struct ary_buf *
 		if (page->writer.failed)
 			status = ARY_NO_MEMORY;
 	} while (status == ARY_OK && has_more(page) && !is_over(page));
+	ary_multiread_release(&page->reads);
 	return status == ARY_OK ? end_page(page, next_out) : status;
 }
 

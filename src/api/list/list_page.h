@@ -2,8 +2,8 @@
 /* Builds one page of a listing from this shard's keys, with a bounded amount of work.
  *
  * A page is built in steps. A step copies some entries from the index, and then reads the record of
- * each (store/core/listed.h). So no writer waits longer than one step, but a page is not a
- * snapshot. Invariant: a key that exists throughout the listing is listed exactly once.
+ * each (store/multiread/multiread.h). So no writer waits longer than one step, but a page is not
+ * a snapshot. Invariant: a key that exists throughout the listing is listed exactly once.
  *
  * Threads: one at a time. */
 #ifndef ARY_API_LIST_LIST_PAGE_H
@@ -11,7 +11,7 @@
 
 #include "api/list/list_query.h"
 #include "api/list/list_writer.h"
-#include "store/core/listed.h"
+#include "store/multiread/multiread.h"
 
 enum { ARY_LIST_PAGE_STEP_KEYS = 128 };
 
@@ -19,7 +19,9 @@ enum { ARY_LIST_PAGE_STEP_KEYS = 128 };
 struct ary_list_page_item {
 	size_t size; /* bytes of the key or prefix in the page's `keys` */
 	bool is_prefix;
+	bool is_gone; /* the key was removed before its record could be pinned */
 	struct ary_entry entry;
+	size_t number; /* of `entry` in the page's `reads` */
 };
 
 /* Set the fields up to `items_left`, and zero the rest. */
@@ -35,6 +37,7 @@ struct ary_list_page {
 	/* The last key or prefix that the page has advanced past. */
 	struct ary_buf last;
 	bool last_is_prefix;
+	struct ary_multiread reads; /* only during ary_list_page_build */
 	/* The remaining fields describe the current step: one batch of keys from the index. */
 	struct ary_scanned scanned;
 	struct ary_buf keys;

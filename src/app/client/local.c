@@ -45,6 +45,7 @@ void ary_local_options(const struct ary_config *config, struct ary_store_options
 	out->batch_bytes_max = config->batch_bytes_max;
 	out->gather_us_max = config->gather_us_max;
 	out->preallocate_bytes = config->preallocate_bytes;
+	out->map_bytes_max = config->map_bytes_max;
 	out->checkpoint_bytes_min = config->checkpoint_bytes_min;
 }
 

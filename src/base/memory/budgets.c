@@ -80,6 +80,7 @@ static const struct {
 	ROW(WARM_READ,      BODIES,     128 * KIB,  4 * MIB,        FLIGHT),
 	ROW(RECORD_READS,   BODIES,     8 * MIB,    256 * MIB,      FLIGHT),
 	ROW(PAGE_READS,     BODIES,     1 * MIB,    32 * MIB,       FLIGHT),
+	ROW(PREFETCH,       BODIES,     256 * KIB,  4 * MIB,        NONE),
 	ROW(CACHE_QUEUE,    BODIES,     2 * MIB,    64 * MIB,       QUEUE),
 	ROW(GROUP,          COMMIT,     512 * KIB,  8 * MIB,        QUEUE),
 	ROW(PEER_INBOX,     PEERS,      1 * MIB,    40 * MIB,       NONE),

@@ -54,6 +54,7 @@ enum ary_memory_use {
 	ARY_MEMORY_WARM_READ,	   /* a record that an event loop reads without a charge */
 	ARY_MEMORY_RECORD_READS,   /* the records that reader threads read */
 	ARY_MEMORY_PAGE_READS,	   /* the pages of lists that reader threads read */
+	ARY_MEMORY_PREFETCH,	   /* the records that one request asks the disk for at once */
 	ARY_MEMORY_CACHE_QUEUE,	   /* the writes that a cache admits to the commit queue */
 	ARY_MEMORY_GROUP,	   /* the writes of one group commit */
 	ARY_MEMORY_PEER_INBOX,	   /* received messages, without the copies of coalescing */

@@ -8,6 +8,9 @@
 /* The caps follow the clients in steps of this size. */
 enum { STEP_BYTES = 256 * 1024 };
 
+/* The pool may take seven tenths of the spare memory. Mapped files fit beside it. */
+enum { MAP_DIVISOR = 4 };
+
 static _Atomic uint64_t limit;
 static _Atomic uint64_t index_bytes;
 static _Atomic uint64_t client_bytes;
@@ -125,6 +128,13 @@ bool ary_memory_is_short(void)
 bool ary_memory_has_option(enum ary_memory_option option)
 {
 	return (set_options & option) != 0;
+}
+
+uint64_t ary_memory_map_bytes(void)
+{
+	uint64_t left_bytes = ary_less_u64(ary_memory_keys_ceiling(), index_bytes);
+
+	return limit == 0 ? 0 : ary_min_u64(spare_bytes(), left_bytes) / MAP_DIVISOR;
 }
 
 uint64_t ary_memory_resident_max(void)

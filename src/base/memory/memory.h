@@ -48,6 +48,10 @@ bool ary_memory_is_short(void);
 /* Whether the user has set OPTION. */
 bool ary_memory_has_option(enum ary_memory_option option);
 
+/* The size of files that fit into the page cache with room to spare: a quarter of the spare memory,
+ * or of what other programs leave. 0 without a limit, as the memory is then unknown. */
+uint64_t ary_memory_map_bytes(void);
+
 /* ary_budgets_resident_bytes, for the limit and the index. */
 uint64_t ary_memory_resident_max(void);
 

@@ -15,6 +15,7 @@
 #include "store/compaction/trigger.h"
 #include "store/core/rate_limit.h"
 #include "store/history/key_index_builder.h"
+#include "store/multiread/mapping.h"
 #include "store/recovery/snapshot.h"
 #include "store/space/room.h"
 
@@ -510,6 +511,7 @@ static void run(void *context)
 		if (is_run)
 			run_compaction(store);
 		atomic_store(&store->snapshot_due, false);
+		ary_mapping_trim(store);
 		/* Trim the archive even right after a compaction, because its debt may have become
 		 * due at the end. */
 		if (archive_wait_ms(store) != UINT64_MAX)

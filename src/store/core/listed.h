@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Reads the values that a key scan or a look-up has found, as they were then, even if the keys have
- * changed since. So these reads see all writes of a batch or none, as the scan does, however long
- * they wait for the disk.
+/* Reads the record of an index entry that a key scan or a look-up has found, even if the key has
+ * changed since. For many entries, see store/multiread/multiread.h.
  *
  * Threads: any. */
 #ifndef ARY_STORE_CORE_LISTED_H
@@ -11,6 +10,9 @@
 #include "index/index.h"
 #include "log/segment.h"
 #include "store/store.h"
+
+/* A record up to this size is *short*, and is read without a charge. */
+enum { ARY_SHORT_RECORD_BYTES = 16 * 1024 };
 
 /* Sets *SEGMENT to a new reference to the segment that ENTRY, the index entry of KEY, points to. If
  * a compaction has replaced that segment, reloads ENTRY from the index first. Returns false if KEY
@@ -24,13 +26,11 @@ ARY_MUST_CHECK enum ary_status ary_listed_read(struct ary_segment *segment, stru
 					       const struct ary_entry *entry, bool may_block,
 					       struct ary_value *value, struct ary_error *err);
 
-/* As ary_store_get, but reads the value that ENTRY points to. ENTRY is the index entry of KEY that
- * a scan has found. If a compaction has replaced that value's segment since, or its parts are gone,
- * this reads the current value instead. Without MAY_BLOCK, fails with WOULD_BLOCK if the record is
- * not in the page cache. */
-ARY_MUST_CHECK enum ary_status ary_store_get_listed(struct ary_store *store, struct ary_bytes key,
-						    const struct ary_entry *entry, bool may_block,
-						    struct ary_value *out, struct ary_error *err);
+/* As ary_listed_read, if VALUE has the record's line already. */
+ARY_MUST_CHECK enum ary_status ary_listed_decode(const struct ary_segment *segment,
+						 struct ary_bytes key,
+						 const struct ary_entry *entry,
+						 struct ary_value *value, struct ary_error *err);
 
 /* Raises CHARGE to the memory that a read of ENTRY takes, unless the record is short. BUSY. */
 ARY_MUST_CHECK enum ary_status ary_listed_charge(const struct ary_entry *entry,

@@ -15,8 +15,6 @@
 #include "store/core/state.h"
 #include "store/core/upload.h"
 
-enum { SHORT_RECORD_BYTES = 16 * 1024 };
-
 bool ary_listed_ref_segment(struct ary_store *store, struct ary_bytes key, struct ary_entry *entry,
 			    struct ary_segment **segment)
 {
@@ -70,19 +68,13 @@ enum ary_status ary_store_read_line(struct ary_segment *segment,
 						      out, err);
 }
 
-enum ary_status ary_listed_read(struct ary_segment *segment, struct ary_bytes key,
-				const struct ary_entry *entry, bool may_block,
-				struct ary_value *value, struct ary_error *err)
+enum ary_status ary_listed_decode(const struct ary_segment *segment, struct ary_bytes key,
+				  const struct ary_entry *entry, struct ary_value *value,
+				  struct ary_error *err)
 {
-	if (entry->location.size > SHORT_RECORD_BYTES && !may_block &&
-	    entry->location.size > ary_memory_cap(ARY_MEMORY_WARM_READ))
-		return ary_fail(err, ARY_WOULD_BLOCK, "the record needs a charge");
-	enum ary_status status =
-		ary_store_read_line(segment, &entry->location, may_block, &value->line, err);
-	if (status != ARY_OK)
-		return status;
 	struct ary_record record;
-	status = ary_record_decode(ary_buf_view(&value->line), &value->scratch, &record, err);
+	enum ary_status status =
+		ary_record_decode(ary_buf_view(&value->line), &value->scratch, &record, err);
 	if (status == ARY_OK && (record.op != ARY_OP_SET || record.seq != entry->seq ||
 				 !ary_bytes_equal(record.key, key)))
 		status = ary_fail(err, ARY_CORRUPT, "the line belongs to another write");
@@ -95,6 +87,18 @@ enum ary_status ary_listed_read(struct ary_segment *segment, struct ary_bytes ke
 	return ARY_OK;
 }
 
+enum ary_status ary_listed_read(struct ary_segment *segment, struct ary_bytes key,
+				const struct ary_entry *entry, bool may_block,
+				struct ary_value *value, struct ary_error *err)
+{
+	if (entry->location.size > ARY_SHORT_RECORD_BYTES && !may_block &&
+	    entry->location.size > ary_memory_cap(ARY_MEMORY_WARM_READ))
+		return ary_fail(err, ARY_WOULD_BLOCK, "the record needs a charge");
+	enum ary_status status =
+		ary_store_read_line(segment, &entry->location, may_block, &value->line, err);
+	return status == ARY_OK ? ary_listed_decode(segment, key, entry, value, err) : status;
+}
+
 uint64_t ary_store_seq_of(struct ary_store *store, struct ary_bytes key)
 {
 	struct ary_entry entry;
@@ -104,8 +108,6 @@ uint64_t ary_store_seq_of(struct ary_store *store, struct ary_bytes key)
 
 struct read_options {
 	bool may_block;
-	/* the key's index entry from a scan, used for the first try; NULL: look the key up */
-	const struct ary_entry *listed;
 	struct ary_read_reuse reuse;
 };
 
@@ -131,9 +133,7 @@ static enum ary_status try_get(struct ary_store *store, struct ary_bytes key,
 	struct ary_entry entry;
 	struct ary_segment *segment;
 	*gone_out = false;
-	if (options->listed != NULL)
-		entry = *options->listed;
-	else if (!ary_index_get(store->index, key, &entry))
+	if (!ary_index_get(store->index, key, &entry))
 		return ary_fail(err, ARY_NOT_FOUND, "Key not found");
 	const struct ary_value *cached =
 		reuse->find != NULL ? reuse->find(reuse->context, entry.seq) : NULL;
@@ -169,7 +169,7 @@ static enum ary_status try_get(struct ary_store *store, struct ary_bytes key,
 }
 
 static enum ary_status get(struct ary_store *store, struct ary_bytes key,
-			   struct read_options *options, struct ary_value *out,
+			   const struct read_options *options, struct ary_value *out,
 			   struct ary_error *err)
 {
 	enum ary_status status;
@@ -177,10 +177,9 @@ static enum ary_status get(struct ary_store *store, struct ary_bytes key,
 	ary_apply_await_batch(store);
 	/* Retry while `gone`: the value was replaced or removed during the read. The index already
 	 * has the key's new state then, so each retry makes progress. */
-	do {
+	do
 		status = try_get(store, key, options, out, &gone, err);
-		options->listed = NULL;
-	} while (status == ARY_OK && gone);
+	while (status == ARY_OK && gone);
 	if (status == ARY_CORRUPT)
 		ary_replicator_report_damage(store, err);
 	if (status != ARY_WOULD_BLOCK)
@@ -200,8 +199,8 @@ enum ary_status ary_listed_charge(const struct ary_entry *entry, struct ary_char
 	uint64_t bytes = entry->location.size;
 
 	/* The line, and the value that its base64 decodes to. */
-	return bytes > SHORT_RECORD_BYTES ? ary_charge_raise(charge, bytes + bytes / 4 * 3, err)
-					  : ARY_OK;
+	return bytes > ARY_SHORT_RECORD_BYTES ? ary_charge_raise(charge, bytes + bytes / 4 * 3, err)
+					      : ARY_OK;
 }
 
 enum ary_status ary_listed_get_charged(struct ary_store *store, struct ary_bytes key,
@@ -241,14 +240,6 @@ void ary_read_buffers_release(struct ary_read_buffers *buffers)
 {
 	ary_buf_release(&buffers->line);
 	ary_buf_release(&buffers->scratch);
-}
-
-enum ary_status ary_store_get_listed(struct ary_store *store, struct ary_bytes key,
-				     const struct ary_entry *entry, bool may_block,
-				     struct ary_value *out, struct ary_error *err)
-{
-	return get(store, key, &(struct read_options){.may_block = may_block, .listed = entry}, out,
-		   err);
 }
 
 bool ary_value_is_large(const struct ary_value *value)

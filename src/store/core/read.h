@@ -3,7 +3,7 @@
  * have left: a cached value, or else their buffers.
  *
  * Each read verifies a checksum and decodes JSON, which rules out sendfile. The kernel's two
- * copies cost more than the decoding. Reads do not use mmap either: a page fault would block an
+ * copies cost more than the decoding. A GET does not use mmap either: a page fault would block an
  * event loop, and may make 2 MiB resident for one short read.
  *
  * Threads: any. */

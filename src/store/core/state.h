@@ -266,6 +266,7 @@ struct ary_store {
 	_Atomic uint64_t hung_call; /* the number of the last one that hung, from 1 on; 0: none */
 
 	struct ary_counters counters;
+	atomic_bool has_mapped; /* a multi-read may have mapped pages since the last trim */
 	struct ary_visibility visibility;
 	/* A change feed that is behind this seq gets RESET, and must start over. This is the higher
 	 * of two seqs: that of the last tombstone that a compaction has dropped although a feed may

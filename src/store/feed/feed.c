@@ -306,6 +306,7 @@ enum ary_status ary_feed_fetch(struct ary_feed *feed, struct ary_error *err)
 {
 	struct ary_feed_large *large = &feed->large;
 	feed->cursor.is_cached_only = false;
+	ary_read_plan_prefetch(&feed->plan, &feed->store->segments);
 	enum ary_status status = ary_feed_large_has_value(large)
 					 ? ary_feed_large_read_part(large, true, err)
 					 : ary_log_cursor_peek(&feed->cursor, feed->seq, err);

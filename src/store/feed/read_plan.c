@@ -6,6 +6,7 @@
 #include "base/alloc.h"
 #include "base/budget.h"
 #include "base/number.h"
+#include "store/multiread/prefetch.h"
 
 enum {
 	/* A shorter gap between two lines costs less than another read: from the page cache, and
@@ -59,10 +60,11 @@ static bool push(struct ary_read_plan *plan, const struct ary_entry *entry)
 	return true;
 }
 
-static void pop(struct ary_read_plan *plan)
+/* Moves the top of the heap to the front of the sorted lines, as heapsort does. */
+static void sort_next(struct ary_read_plan *plan)
 {
 	struct ary_read_plan_entry *heap = plan->heap;
-	const struct ary_read_plan_entry last = heap[--plan->count];
+	const struct ary_read_plan_entry top = heap[0], last = heap[--plan->count];
 	size_t at = 0;
 	for (size_t child = 1; child < plan->count; at = child, child = 2 * child + 1) {
 		child += child + 1 < plan->count && heap[child + 1].seq < heap[child].seq;
@@ -71,6 +73,17 @@ static void pop(struct ary_read_plan *plan)
 		heap[at] = heap[child];
 	}
 	heap[at] = last;
+	heap[plan->count] = top;
+	plan->sorted++;
+}
+
+/* Returns the line that comes AHEAD lines after the next one, or NULL. Only a caller that has asked
+ * for the line before it may ask. */
+static const struct ary_read_plan_entry *peek(struct ary_read_plan *plan, size_t ahead)
+{
+	if (ahead == plan->sorted && plan->count > 0)
+		sort_next(plan);
+	return ahead < plan->sorted ? &plan->heap[plan->count + plan->sorted - 1 - ahead] : NULL;
 }
 
 /* ---- Building ---- */
@@ -151,9 +164,9 @@ size_t ary_read_plan_build(struct ary_read_plan *plan, struct ary_index *index)
 bool ary_read_plan_take(struct ary_read_plan *plan, struct ary_log_span *out)
 {
 	uint64_t gap_bytes = plan->is_cold ? GAP_COLD_BYTES : GAP_BYTES;
-	const struct ary_read_plan_entry *next = plan->heap;
+	const struct ary_read_plan_entry *next = peek(plan, 0);
 	size_t keys = 0;
-	if (plan->count == 0)
+	if (next == NULL)
 		return false;
 	plan->is_cold = false;
 	out->slot = next->location.slot;
@@ -161,8 +174,25 @@ bool ary_read_plan_take(struct ary_read_plan *plan, struct ary_log_span *out)
 	do {
 		out->end = next->location.offset + next->location.size;
 		out->seq_end = next->seq;
-		pop(plan);
-	} while (plan->count > 0 && ++keys < ARY_READ_PLAN_STEP_KEYS &&
+		plan->sorted--;
+		plan->prefetched -= plan->prefetched > 0;
+		next = peek(plan, 0);
+	} while (next != NULL && ++keys < ARY_READ_PLAN_STEP_KEYS &&
 		 next->location.slot == out->slot && next->location.offset <= out->end + gap_bytes);
 	return true;
+}
+
+void ary_read_plan_prefetch(struct ary_read_plan *plan, struct ary_segment_table *segments)
+{
+	if (plan->state != ARY_READ_PLAN_READY || plan->prefetched > 0)
+		return;
+	struct ary_prefetch prefetch = ary_prefetch_begin(GAP_COLD_BYTES);
+	const struct ary_read_plan_entry *next;
+	for (bool goes_on = true; goes_on && (next = peek(plan, plan->prefetched)) != NULL;) {
+		struct ary_segment *segment = ary_segment_table_ref(segments, next->location.slot);
+		goes_on = segment != NULL && ary_prefetch_add(&prefetch, segment, &next->location);
+		ary_segment_unref(segment);
+		plan->prefetched++;
+	}
+	ary_prefetch_end(&prefetch);
 }

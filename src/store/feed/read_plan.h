@@ -22,6 +22,7 @@
 #include "base/prefix_set.h"
 #include "index/index.h"
 #include "store/core/log_cursor.h"
+#include "store/core/segment_table.h"
 
 enum {
 	ARY_READ_PLAN_SURE_KEYS = 128,
@@ -51,10 +52,14 @@ struct ary_read_plan {
 	bool is_cold;
 	/* The other fields are private. */
 	struct ary_read_plan_query query;
-	size_t filter_at;		  /* for ary_prefixes_next_below */
-	struct ary_buf last_key;	  /* where the scan of this prefix has paused, or empty */
-	struct ary_read_plan_entry *heap; /* a binary min-heap, by seq */
+	size_t filter_at;	 /* for ary_prefixes_next_below */
+	struct ary_buf last_key; /* where the scan of this prefix has paused, or empty */
+	/* A binary min-heap of `count` lines, by seq. The `sorted` next lines follow it, in
+	 * descending order. */
+	struct ary_read_plan_entry *heap;
 	size_t count;
+	size_t sorted;
+	size_t prefetched; /* the disk was asked for so many of the next lines */
 	size_t capacity;
 };
 
@@ -68,6 +73,10 @@ size_t ary_read_plan_build(struct ary_read_plan *plan, struct ary_index *index);
 /* Takes the next lines out of PLAN, which is READY. Other lines may lie between them. False: none
  * are left. */
 bool ary_read_plan_take(struct ary_read_plan *plan, struct ary_log_span *out);
+
+/* Asks the disk for the next lines of PLAN at once, if it is READY and they were not asked for yet.
+ * May wait for the disk. */
+void ary_read_plan_prefetch(struct ary_read_plan *plan, struct ary_segment_table *segments);
 
 /* Frees the memory of PLAN, which is then NONE. */
 void ary_read_plan_release(struct ary_read_plan *plan);

@@ -6,14 +6,14 @@
 #include "base/alloc.h"
 #include "store/cache/cache.h"
 #include "store/core/apply.h"
-#include "store/core/listed.h"
 #include "store/core/state.h"
+#include "store/multiread/multiread.h"
 
 /* The value that a key had at the snapshot, with the references that keep it readable. */
 struct pin {
 	size_t position; /* of the key in the request */
 	struct ary_entry entry;
-	struct ary_segment *segment;
+	size_t number;		   /* of `entry` in the multi-read */
 	struct ary_upload *upload; /* NULL: the value is not large */
 	bool is_skipped;	   /* the value has expired, or an earlier pin has the same key */
 };
@@ -23,22 +23,27 @@ struct snapshot {
 	struct ary_multiget *get;
 	struct pin *pins;
 	size_t count;
-	struct ary_value value; /* of the current visit; all visits share its buffers */
+	struct ary_multiread reads;
+	bool lacks_memory;
 };
 
-/* Pins the value of the key at POSITION, if the index has that key. */
-static void pin_key(struct snapshot *snapshot, size_t position)
+/* Pins the value of the key at POSITION, whose index entry is ENTRY. */
+static void pin_key(void *context, size_t position, const struct ary_entry *entry)
 {
+	struct snapshot *snapshot = context;
 	struct ary_store *store = snapshot->store;
-	struct ary_bytes key = snapshot->get->keys[position];
-	struct pin pin = {.position = position};
+	struct pin *pin = &snapshot->pins[snapshot->count];
 
-	if (!ary_index_get(store->index, key, &pin.entry) ||
-	    !ary_listed_ref_segment(store, key, &pin.entry, &pin.segment))
+	*pin = (struct pin){.position = position, .entry = *entry};
+	enum ary_status status = ary_multiread_add(&snapshot->reads, snapshot->get->keys[position],
+						   &pin->entry, &pin->number);
+
+	snapshot->lacks_memory = snapshot->lacks_memory || status == ARY_NO_MEMORY;
+	if (status != ARY_OK)
 		return;
 	if (atomic_load(&store->parts.link_count) > 0)
-		pin.upload = ary_parts_acquire(&store->parts, pin.entry.seq);
-	snapshot->pins[snapshot->count++] = pin;
+		pin->upload = ary_parts_acquire(&store->parts, pin->entry.seq);
+	snapshot->count++;
 }
 
 /* Skips the values that have expired since the last call. Returns whether there were any. */
@@ -60,8 +65,8 @@ static bool skip_expired(struct snapshot *snapshot)
 static void take(struct snapshot *snapshot)
 {
 	ary_apply_freeze(snapshot->store);
-	for (size_t i = 0; i < snapshot->get->count; i++)
-		pin_key(snapshot, i);
+	ary_index_get_many(snapshot->store->index, snapshot->get->keys, snapshot->get->count,
+			   pin_key, snapshot);
 	/* The clock does not freeze: of two values that expire together, one pass may skip only the
 	 * second. A pass that skips nothing has seen the state at its own start. */
 	while (skip_expired(snapshot))
@@ -97,34 +102,33 @@ static enum ary_status visit(struct snapshot *snapshot, const struct pin *pin,
 {
 	struct ary_multiget *get = snapshot->get;
 	struct ary_bytes key = get->keys[pin->position];
-	struct ary_value *value = &snapshot->value;
+	struct ary_value *value = NULL;
 	enum ary_status status = ARY_OK;
 
-	value->upload = pin->upload;
-	if (!get->omits_values && get->charge != NULL)
-		status = ary_listed_charge(&pin->entry, get->charge, err);
-	if (!get->omits_values && status == ARY_OK)
-		status = ary_listed_read(pin->segment, key, &pin->entry, !get->is_nonblocking,
-					 value, err);
-	if (!get->omits_values && status != ARY_WOULD_BLOCK)
-		atomic_fetch_add_explicit(&snapshot->store->counters.reads, 1,
-					  memory_order_relaxed);
-	if (status == ARY_OK)
-		ary_cache_note_read(snapshot->store, key);
-	if (status == ARY_CORRUPT)
-		ary_replicator_report_damage(snapshot->store, err);
-	if (status != ARY_OK)
+	if (!get->omits_values)
+		status = ary_multiread_read(&snapshot->reads, pin->number, key, &value, err);
+	if (status != ARY_OK) {
 		get->failed_key = key;
-	else if (!get->visit(get->context, key, get->omits_values ? NULL : value))
+		return status;
+	}
+	ary_cache_note_read(snapshot->store, key);
+	if (value != NULL)
+		value->upload = pin->upload;
+	if (!get->visit(get->context, key, value))
 		status = ary_fail(err, ARY_CANCELLED, "the multi-get was cancelled");
-	value->upload = NULL;
+	if (value != NULL)
+		value->upload = NULL;
 	return status;
 }
 
 enum ary_status ary_multiget_read(struct ary_store *store, struct ary_multiget *get,
 				  struct ary_error *err)
 {
-	struct snapshot snapshot = {.store = store, .get = get};
+	struct snapshot snapshot = {
+		.store = store,
+		.get = get,
+		.reads = {.store = store, .may_block = !get->is_nonblocking, .charge = get->charge},
+	};
 	enum ary_status status = ARY_OK;
 
 	if (get->count > ARY_MULTIGET_KEYS_MAX)
@@ -135,6 +139,8 @@ enum ary_status ary_multiget_read(struct ary_store *store, struct ary_multiget *
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for a multi-get");
 	take(&snapshot);
 	skip_repeated(&snapshot);
+	if (snapshot.lacks_memory)
+		status = ary_fail(err, ARY_NO_MEMORY, "no memory for a multi-get");
 	for (size_t i = 0; i < snapshot.count; i++) {
 		struct pin *pin = &snapshot.pins[i];
 
@@ -142,9 +148,8 @@ enum ary_status ary_multiget_read(struct ary_store *store, struct ary_multiget *
 			status = visit(&snapshot, pin, err);
 		if (pin->upload != NULL)
 			ary_parts_unref(pin->upload);
-		ary_segment_unref(pin->segment);
 	}
-	ary_value_release(&snapshot.value);
+	ary_multiread_release(&snapshot.reads);
 	free(snapshot.pins);
 	return status;
 }

@@ -3,13 +3,12 @@
  *
  * The keys are looked up while the index cannot change (store/core/apply.h). Each value that is
  * found is pinned by a reference to its segment, and to its parts if it is large. The records are
- * read after that, without a lock. The log is append-only, so neither a later write nor a
- * compaction changes a pinned record. Nothing is retried, so writes cannot starve the read.
- *
- * Each value costs one preadv2. These calls take more than half of a multi-get's time.
+ * read after that, without a lock (store/multiread/multiread.h). The log is append-only, so neither
+ * a later write nor a compaction changes a pinned record. Nothing is retried, so writes cannot
+ * starve the read.
  *
  * Threads: any. The commit thread waits for the look-ups, never for the reads.
- * Limits: ARY_MULTIGET_KEYS_MAX keys. Memory: about 100 bytes a key, and one record at a time. */
+ * Limits: ARY_MULTIGET_KEYS_MAX keys. Memory: about 160 bytes a key, and one record at a time. */
 #ifndef ARY_STORE_MULTIGET_MULTIGET_H
 #define ARY_STORE_MULTIGET_MULTIGET_H
 
