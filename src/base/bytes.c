@@ -10,6 +10,7 @@
 #include "base/alloc.h"
 #include "base/charclass.h"
 #include "base/check.h"
+#include "base/simd/portable.h"
 #include "base/memory/pressure.h"
 #include "base/number.h"
 
@@ -42,7 +43,8 @@ struct ary_bytes ary_bytes_trim(struct ary_bytes bytes)
 
 struct ary_bytes ary_bytes_skip_space(struct ary_bytes bytes)
 {
-	while (bytes.size > 0 && memchr(" \t\r\n", bytes.data[0], 4) != NULL)
+	while (bytes.size > 0 && (bytes.data[0] == ' ' || bytes.data[0] == '\t' ||
+				  bytes.data[0] == '\r' || bytes.data[0] == '\n'))
 		bytes = ary_bytes_skip(bytes, 1);
 	return bytes;
 }
@@ -80,8 +82,25 @@ struct ary_bytes ary_bytes_cut(struct ary_bytes bytes, char separator, struct ar
 	return (struct ary_bytes){bytes.data, size};
 }
 
+static bool is_printable_chunk(const uint8_t *data)
+{
+	const ary_chunk chunk = ary_chunk_load(data);
+
+	return !ary_chunk_any((ary_chunk)((chunk < 0x20) | (chunk > 0x7e)));
+}
+
 bool ary_bytes_printable(struct ary_bytes bytes)
 {
+	if (bytes.size >= ARY_CHUNK_BYTES) {
+		/* The last chunk may overlap the one before it. */
+		const size_t last = bytes.size - ARY_CHUNK_BYTES;
+
+		for (size_t i = 0; i < last; i += ARY_CHUNK_BYTES) {
+			if (!is_printable_chunk(bytes.data + i))
+				return false;
+		}
+		return is_printable_chunk(bytes.data + last);
+	}
 	for (size_t i = 0; i < bytes.size; i++) {
 		if (bytes.data[i] < 0x20 || bytes.data[i] > 0x7e)
 			return false;

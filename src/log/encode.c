@@ -412,7 +412,7 @@ static uint8_t *put_line(uint8_t *line, const struct ary_record *record)
 {
 	uint8_t *out = put_number_field(line, "{\"seq\":", record->seq);
 	out = put_time_field(out, ",\"time\":", record->time_ms);
-	out = put_text_field(out, ",\"cmd\":\"", ary_bytes_of(cmds[record->op]));
+	out = put_text(put_text(put_text(out, ",\"cmd\":\""), cmds[record->op]), "\"");
 	if (record->has_durable)
 		out = put_number_field(out, ",\"durable\":", record->durable_bytes);
 	return ary_record_put_trailer(put_op_fields(out, record), line);

@@ -19,6 +19,7 @@
 #include "api/rate/rate.h"
 #include "base/alloc.h"
 #include "base/base64.h"
+#include "base/charclass.h"
 #include "base/check.h"
 #include "base/hash.h"
 #include "base/memory/charge.h"
@@ -159,9 +160,17 @@ static enum ary_step charge_parsing(struct ary_call *call)
 /* Returns the size of the key or value BYTES in a line of the log. */
 static uint64_t logged_bytes(struct ary_bytes bytes)
 {
-	return bytes.size <= ARY_RECORD_TEXT_VALUE_BYTES_MAX && ary_json_string_valid(bytes)
-		       ? ary_json_string_escaped_bytes(bytes)
-		       : ary_base64_size(bytes.size);
+	if (bytes.size > ARY_RECORD_TEXT_VALUE_BYTES_MAX)
+		return ary_base64_size(bytes.size);
+	/* Most texts need no escape, and so only this one pass. */
+	const size_t plain = ary_utf8_span(bytes, ARY_STOPS_JSON);
+
+	if (plain == bytes.size)
+		return plain;
+	const struct ary_bytes rest = ary_bytes_skip(bytes, plain);
+
+	return ary_json_string_valid(rest) ? plain + ary_json_string_escaped_bytes(rest)
+					   : ary_base64_size(bytes.size);
 }
 
 /* Adds a zeroed write (struct member) to the batch, and sets *OUT to it. Returns GO_ON or
@@ -253,7 +262,7 @@ static enum ary_step parse_change(struct ary_call *call)
 	size_t index = batch->count;
 	struct ary_change change;
 	struct member *member = NULL;
-	struct ary_error err = {0};
+	struct ary_error err;
 	enum ary_status status =
 		ary_change_array_next(&batch->text, &change, &batch->is_parsed, &err);
 	const char *fault;

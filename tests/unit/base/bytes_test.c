@@ -228,11 +228,17 @@ TEST(prefix_end_is_the_first_key_after_the_prefix_range)
 
 TEST(printable_check_accepts_only_bytes_from_space_to_tilde)
 {
-	for (unsigned byte = 0; byte < 256; byte++) {
-		const uint8_t text[] = {'a', (uint8_t)byte, 'b'};
+	uint8_t text[50];
 
-		assert_int_equal(ary_bytes_printable((struct ary_bytes){text, 3}),
-				 byte >= ' ' && byte <= '~');
+	for (size_t size = 1; size <= sizeof(text); size++) {
+		for (unsigned i = 0; i < size * 256; i++) {
+			const uint8_t byte = (uint8_t)i;
+
+			memset(text, 'a', size);
+			text[i / 256] = byte;
+			assert_int_equal(ary_bytes_printable((struct ary_bytes){text, size}),
+					 byte >= ' ' && byte <= '~');
+		}
 	}
 	assert_true(ary_bytes_printable((struct ary_bytes){NULL, 0}));
 }
