@@ -125,6 +125,22 @@ static void prefetch_entry(const struct ary_index *index, uint64_t hash)
 	}
 }
 
+void ary_index_prefetch_many(const struct ary_index *index, const uint64_t *hashes, size_t count)
+{
+	for (size_t i = 0; i < count; i++) {
+		const struct ary_stripe *stripe =
+			&index->stripes[ary_index_stripe_number(hashes[i])];
+
+		/* A stripe may span two cache lines. */
+		__builtin_prefetch(&stripe->lock);
+		__builtin_prefetch(&stripe->reserved);
+	}
+	for (size_t i = 0; i < count; i++)
+		ary_index_prefetch(index, hashes[i]);
+	for (size_t i = 0; i < count; i++)
+		prefetch_entry(index, hashes[i]);
+}
+
 bool ary_index_get_unlocked(struct ary_index *index, struct ary_bytes key, uint64_t hash,
 			    struct ary_entry *out)
 {

@@ -130,6 +130,10 @@ ARY_MUST_CHECK enum ary_status ary_index_put_many(struct ary_index *index,
  * lookup, put or remove. Changes nothing. */
 void ary_index_prefetch(const struct ary_index *index, uint64_t hash);
 
+/* As ary_index_prefetch for COUNT HASHES, and also prefetches their entries. The cache misses of
+ * all keys overlap, in each of the three steps of a lookup. */
+void ary_index_prefetch_many(const struct ary_index *index, const uint64_t *hashes, size_t count);
+
 /* Removes KEY. Returns whether it existed; if so, its entry is copied to *OLD_OUT. Never fails. */
 bool ary_index_remove(struct ary_index *index, struct ary_bytes key, struct ary_entry *old_out);
 

@@ -17,8 +17,7 @@
 #include "store/core/upload.h"
 #include "store/space/room.h"
 
-/* While the commit thread checks one write, it prefetches the index slots of the next ones into the
- * CPU cache. This is the prefetch distance. */
+/* The prefetch distance: the commit thread fetches index slots for this many writes ahead. */
 enum { PREFETCH_WRITES = 8 };
 
 /* ---- Validating a write ---- */
@@ -497,6 +496,17 @@ static bool has_record(const struct ary_write *write)
 	return write->op == ARY_WRITE_SET || (write->op == ARY_WRITE_REMOVE && write->replaced);
 }
 
+/* Prefetches the index entries of WRITE and the next writes. Returns the write after those. */
+static struct ary_write *prefetch_batch(const struct ary_store *store, struct ary_write *write)
+{
+	uint64_t hashes[ARY_INDEX_PUTS_MAX];
+	size_t count = 0;
+	for (; write != NULL && count < ARY_INDEX_PUTS_MAX; write = write->batch_next)
+		hashes[count++] = write->key_hash;
+	ary_index_prefetch_many(store->index, hashes, count);
+	return write;
+}
+
 /* Checks the batch that begins with write FIRST. *RECORDS_OUT is how many records it needs. */
 static enum ary_status check_batch(struct ary_store *store, struct ary_append *append,
 				   struct ary_write *first, uint64_t *records_out)
@@ -505,11 +515,9 @@ static enum ary_status check_batch(struct ary_store *store, struct ary_append *a
 	uint64_t space = 0;
 	bool has_quota = false;
 	*records_out = 0;
-	for (unsigned i = 0; ahead != NULL && i < PREFETCH_WRITES; i++, ahead = ahead->batch_next)
-		prefetch(store, ahead);
 	for (struct ary_write *write = first; write != NULL; write = write->batch_next) {
-		prefetch(store, ahead);
-		ahead = ahead != NULL ? ahead->batch_next : NULL;
+		if (write == ahead)
+			ahead = prefetch_batch(store, write);
 		enum ary_status status = ARY_OK;
 		if (sharding_applies(store, write))
 			status = ary_placements_check_write(store, write, &first->error);
