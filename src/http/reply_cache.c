@@ -24,6 +24,7 @@ enum {
 	READS_MAX = 15,
 	/* A head is at its variant modulo this number. */
 	HEADS = 4,
+	AGED_AT_ONCE_MAX = 16384,
 };
 
 struct ary_reply_cache_entry {
@@ -43,7 +44,8 @@ struct ary_reply_cache_entry {
 struct slot {
 	LIST_HEAD(slot_entries, ary_reply_cache_entry) entries;
 	uint32_t candidate; /* the low half of its seq */
-	uint32_t candidate_reads;
+	uint16_t candidate_reads;
+	uint16_t epoch; /* when `candidate_reads` was last aged */
 };
 
 struct ary_reply_cache {
@@ -53,9 +55,11 @@ struct ary_reply_cache {
 	uint64_t bytes_max;
 	struct slot *slots;
 	size_t slot_count; /* a power of two, or 0 */
-	/* All entries. The first is the next one that a candidate challenges. */
+	/* All entries. The first is the next one to be challenged, or aged. */
 	TAILQ_HEAD(entry_queue, ary_reply_cache_entry) queue;
-	uint64_t aged_ms;
+	size_t count;
+	size_t unaged_count; /* how many are still to be aged in this epoch */
+	uint16_t epoch;	     /* the time in half-lives; may wrap */
 	uint64_t random;
 };
 
@@ -89,7 +93,15 @@ static void evict_locked(struct ary_reply_cache *replies, struct ary_reply_cache
 {
 	LIST_REMOVE(entry, in_slot);
 	TAILQ_REMOVE(&replies->queue, entry, in_queue);
+	replies->count--;
 	unref(entry);
+}
+
+static void requeue_locked(struct ary_reply_cache *replies, struct ary_reply_cache_entry *entry)
+	ARY_REQUIRES(&replies->lock)
+{
+	TAILQ_REMOVE(&replies->queue, entry, in_queue);
+	TAILQ_INSERT_TAIL(&replies->queue, entry, in_queue);
 }
 
 static void shrink_locked(struct ary_reply_cache *replies, uint64_t bytes_max)
@@ -117,8 +129,7 @@ static bool charge_locked(struct ary_reply_cache *replies, uint64_t bytes, unsig
 		if (victim == NULL)
 			return false;
 		if (victim->reads >= reads || victim->refs > 1) {
-			TAILQ_REMOVE(&replies->queue, victim, in_queue);
-			TAILQ_INSERT_TAIL(&replies->queue, victim, in_queue);
+			requeue_locked(replies, victim);
 			return false;
 		}
 		struct ary_reply_cache_entry *next = TAILQ_NEXT(victim, in_queue);
@@ -149,7 +160,7 @@ static bool empty_all(void)
 	LIST_FOREACH(replies, &all, in_all)
 	{
 		ary_mutex_lock(&replies->lock);
-		had_values = had_values || !TAILQ_EMPTY(&replies->queue);
+		had_values = had_values || replies->count > 0;
 		shrink_locked(replies, 0);
 		ary_mutex_unlock(&replies->lock);
 	}
@@ -198,36 +209,25 @@ void ary_reply_cache_destroy(struct ary_reply_cache *replies)
 	free(replies);
 }
 
-static struct slot *slot_of(const struct ary_reply_cache *replies, uint64_t number)
-{
-	return &replies->slots[number & (replies->slot_count - 1)];
-}
-
-static void halve_locked(struct ary_reply_cache *replies, struct slot *slot)
-	ARY_REQUIRES(&replies->lock)
-{
-	struct ary_reply_cache_entry *next;
-
-	slot->candidate_reads /= 2;
-	for (struct ary_reply_cache_entry *entry = LIST_FIRST(&slot->entries); entry != NULL;
-	     entry = next) {
-		next = LIST_NEXT(entry, in_slot);
-		entry->reads /= 2;
-		if (entry->reads == 0)
-			evict_locked(replies, entry);
-	}
-}
-
-/* A hand goes once round the table in each half-life, so no call takes long. */
+/* Halves the count of each entry once in each epoch, and frees the entries that reach 0. */
 static void age_locked(struct ary_reply_cache *replies, uint64_t now_ms)
 	ARY_REQUIRES(&replies->lock)
 {
-	uint64_t hand = replies->aged_ms * replies->slot_count / ARY_REPLY_CACHE_HALF_LIFE_MS;
-	uint64_t end = now_ms * replies->slot_count / ARY_REPLY_CACHE_HALF_LIFE_MS;
+	uint16_t epoch = (uint16_t)(now_ms / ARY_REPLY_CACHE_HALF_LIFE_MS);
 
-	replies->aged_ms = now_ms;
-	for (; hand < end && !TAILQ_EMPTY(&replies->queue); hand++)
-		halve_locked(replies, slot_of(replies, hand));
+	if (epoch != replies->epoch || replies->unaged_count > replies->count)
+		replies->unaged_count = replies->count;
+	replies->epoch = epoch;
+	for (size_t i = 0; i < AGED_AT_ONCE_MAX && replies->unaged_count > 0; i++) {
+		struct ary_reply_cache_entry *entry = TAILQ_FIRST(&replies->queue);
+
+		replies->unaged_count--;
+		entry->reads /= 2;
+		if (entry->reads == 0)
+			evict_locked(replies, entry);
+		else
+			requeue_locked(replies, entry);
+	}
 }
 
 void ary_reply_cache_fit(struct ary_reply_cache *replies, uint64_t bytes_max, uint64_t now_ms)
@@ -251,6 +251,11 @@ uint64_t ary_reply_cache_bytes(const struct ary_reply_cache *replies)
 
 /* ---- Values ---- */
 
+static struct slot *slot_of(const struct ary_reply_cache *replies, uint64_t seq)
+{
+	return &replies->slots[seq & (replies->slot_count - 1)];
+}
+
 static struct ary_reply_cache_entry *find_in(const struct slot *slot, uint64_t seq)
 {
 	struct ary_reply_cache_entry *entry = LIST_FIRST(&slot->entries);
@@ -272,6 +277,9 @@ static bool toss_coin(struct ary_reply_cache *replies)
  * displace each other for ever. */
 static unsigned count_miss(struct ary_reply_cache *replies, struct slot *slot, uint64_t seq)
 {
+	for (; slot->epoch != replies->epoch && slot->candidate_reads > 1; slot->epoch++)
+		slot->candidate_reads /= 2;
+	slot->epoch = replies->epoch;
 	if (slot->candidate != (uint32_t)seq) {
 		if (slot->candidate_reads > 0 && toss_coin(replies))
 			slot->candidate_reads--;
@@ -351,6 +359,7 @@ static void insert(struct ary_reply_cache *replies, struct ary_reply_cache_entry
 	struct slot *slot = slot_of(replies, entry->value.seq);
 
 	slot->candidate_reads = 0;
+	replies->count++;
 	LIST_INSERT_HEAD(&slot->entries, entry, in_slot);
 	TAILQ_INSERT_TAIL(&replies->queue, entry, in_queue);
 	ary_mutex_unlock(&replies->lock);

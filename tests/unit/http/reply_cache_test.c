@@ -197,6 +197,17 @@ TEST(scan_that_reads_each_value_three_times_evicts_no_hot_value)
 	assert_int_equal(get_all(1, 10, DOCUMENT_BYTES), 10);
 }
 
+TEST(scan_that_is_repeated_for_long_evicts_no_hot_value)
+{
+	for (uint64_t round = 0; round < 50; round++) {
+		ary_reply_cache_fit(replies, SIZE, round * ARY_REPLY_CACHE_HALF_LIFE_MS);
+		heat(1, 15, DOCUMENT_BYTES);
+		for (int i = 0; i < 3; i++)
+			(void)get_all(20, 100, DOCUMENT_BYTES);
+		assert_int_equal(get_all(1, 15, DOCUMENT_BYTES), 15);
+	}
+}
+
 TEST(new_hot_values_replace_those_that_are_no_longer_read)
 {
 	heat(1, 15, DOCUMENT_BYTES);
