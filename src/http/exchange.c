@@ -12,6 +12,7 @@
 
 #include "api/proxy/proxy.h"
 #include "base/check.h"
+#include "base/memory/activity.h"
 #include "http/exchange_private.h"
 #include "http/finalize.h"
 #include "http/header_space.h"
@@ -224,6 +225,7 @@ void *ary_exchange_on_target(void *context, const char *target, struct MHD_Conne
 	(void)context;
 	if (exchange == NULL || !ary_slot_use(&exchange->shared->slots, &exchange->slot))
 		return NULL;
+	ary_activity_note();
 	if (exchange->deadline.kind != ARY_DEADLINE_HEADER)
 		set_deadline(exchange, ARY_DEADLINE_HEADER);
 	if (exchange->request == NULL)

@@ -25,11 +25,12 @@
 #include "net/socket.h"
 
 enum {
-	/* How often a loop adapts to the memory caps: with a limit, without, and while the clients
-	 * use much of a short memory, or exceed their cap. */
+	/* How often a loop adapts to the memory caps: with a limit; without one, or while it is
+	 * idle; and while the clients use much of a short memory, or exceed their cap. */
 	FIT_MS = 250,
-	FIT_UNLIMITED_MS = 5000,
+	FIT_SELDOM_MS = 5000,
 	FIT_SOON_MS = 20,
+	IDLE_AFTER_MS = 1000,
 };
 
 struct ary_loop {
@@ -125,6 +126,15 @@ static void stop_daemon(struct ary_loop *loop)
 
 /* ---- The thread ---- */
 
+/* Whether LOOP has had no request for a while, and memory is plentiful. It may then sleep beyond
+ * `fit_ms`, because its next turn begins by adapting to the caps. */
+static bool is_idle(const struct ary_loop *loop)
+{
+	return loop->fitted_ms >= ary_loop_requested_ms(loop) + IDLE_AFTER_MS &&
+	       !ary_memory_is_short() &&
+	       ary_clients_bytes() <= ary_budgets_floor(ARY_MEMORY_CLIENTS);
+}
+
 /* A negative time means never. As an unsigned number, it is later than all others. */
 static int64_t sooner(int64_t a_ms, int64_t b_ms)
 {
@@ -136,7 +146,7 @@ static int wait_ms(struct ary_loop *loop)
 {
 	MHD_UNSIGNED_LONG_LONG library_ms;
 	uint64_t now_ms = loop->exchanges.now_ms;
-	int64_t least_ms = (int64_t)(loop->fit_ms - now_ms);
+	int64_t least_ms = is_idle(loop) ? FIT_SELDOM_MS : (int64_t)(loop->fit_ms - now_ms);
 
 	if (MHD_get_timeout(loop->daemon, &library_ms) == MHD_YES) {
 		library_ms = ary_waiters_wait_ms(&loop->exchanges.waiters, library_ms);
@@ -203,7 +213,7 @@ static void take_connections(struct ary_loop *loop)
 static uint64_t fit_interval_ms(const struct ary_exchanges *exchanges)
 {
 	if (ary_memory_limit() == 0)
-		return FIT_UNLIMITED_MS;
+		return FIT_SELDOM_MS;
 	return !exchanges->is_for_probes && ary_clients_level() != ARY_CLIENTS_ROOMY &&
 			       ary_pressure_applies()
 		       ? FIT_SOON_MS

@@ -3,8 +3,10 @@
 import contextlib
 import os
 import pathlib
+import re
 import subprocess
 import sys
+import time
 
 from cgroups import Container, prepare_host
 from crowd import metric, read_until, send_head, status_of
@@ -41,6 +43,30 @@ class Boxed(Node):
             pass
         return metric(self, "memory_keys_bytes") // MIB
 
+    def switches_of(self, name):
+        """How often the threads with NAME have gone to sleep."""
+        tasks = pathlib.Path(f"/proc/{self.process.pid}/task").iterdir()
+        return [re.search(r"^voluntary_ctxt_switches:.*", (task / "status").read_text(), re.M)[0]
+                for task in tasks if (task / "comm").read_text() == name + "\n"]
+
+    def is_asleep(self, name):
+        before = self.switches_of(name)
+        time.sleep(1.2)
+        return before and self.switches_of(name) == before
+
+
+def idle(site, cleanup):
+    """The import begins at once, so the server must judge by its first sample."""
+    node = Boxed(site, cleanup, "node", 1024).serve()
+    wait_for("the idle server takes no samples", lambda: node.is_asleep("memory"))
+    wait_for("its event loop sleeps", lambda: node.is_asleep("http"))
+    node.resize(200)
+    with hold_100_mib(node) as other:
+        other.stdout.readline()
+        assert 50 < node.fill() < 85
+    expect_equal((other.returncode, node.container.oom_kills()), (0, 0))
+    expect_equal(metric(node, "memory_limit_bytes"), 200 * MIB)
+
 
 def changed_limit(site, cleanup):
     node = Boxed(site, cleanup, "auto", 256).serve()
@@ -53,11 +79,15 @@ def changed_limit(site, cleanup):
     expect_equal(metric(fixed, "memory_limit_bytes"), 200 * MIB)
 
 
+def hold_100_mib(node):
+    holder = "import sys; held = b'x' * (100 << 20); print(flush=True); sys.stdin.read()"
+    return subprocess.Popen(node.container.wrap(sys.executable, "-c", holder),
+                            stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+
+
 def neighbor(site, cleanup):
     node = Boxed(site, cleanup, "node", 200)
-    holder = "import sys; held = b'x' * (100 << 20); print(flush=True); sys.stdin.read()"
-    with subprocess.Popen(node.container.wrap(sys.executable, "-c", holder),
-                          stdin=subprocess.PIPE, stdout=subprocess.PIPE) as other:
+    with hold_100_mib(node) as other:
         other.stdout.readline()
         assert 50 < node.serve().fill() < 85
         assert "other programs use the memory" in node.messages()

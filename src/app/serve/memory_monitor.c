@@ -7,17 +7,21 @@
 #include "app/options/resources.h"
 #include "base/alloc.h"
 #include "base/diag.h"
+#include "base/memory/activity.h"
 #include "base/memory/clients.h"
 #include "base/memory/memory.h"
 #include "base/memory/neighbors.h"
 #include "env/cgroup.h"
-#include "env/latch.h"
+#include "env/thread.h"
 
 enum { POLL_MS = 500 };
 
 struct ary_memory_monitor {
 	struct ary_thread thread;
-	struct ary_latch stop;
+	struct ary_mutex lock;
+	struct ary_cond changed;
+	bool is_stopped;
+	bool is_asleep;
 	struct ary_neighbors neighbors;
 };
 
@@ -48,13 +52,42 @@ static void poll_memory(struct ary_memory_monitor *monitor)
 	ary_memory_set_keys_ceiling(ary_neighbors_judge(&monitor->neighbors, &sample));
 }
 
+static void wake(void *context)
+{
+	struct ary_memory_monitor *monitor = context;
+
+	ary_mutex_lock(&monitor->lock);
+	if (monitor->is_asleep)
+		ary_cond_signal(&monitor->changed);
+	monitor->is_asleep = false;
+	ary_mutex_unlock(&monitor->lock);
+}
+
+/* Waits for POLL_MS, and then for as long as the server is idle. While keys are refused it does not
+ * sleep, or the next write would meet an old verdict. Returns false if the thread must end. */
+static bool await_sample(struct ary_memory_monitor *monitor)
+{
+	ary_mutex_lock(&monitor->lock);
+	if (!monitor->is_stopped)
+		(void)ary_cond_wait_ms(&monitor->changed, &monitor->lock, POLL_MS);
+	monitor->is_asleep = !ary_activity_take() && !monitor->neighbors.is_pressed;
+	if (monitor->is_asleep)
+		monitor->neighbors = (struct ary_neighbors){.count = 0};
+	while (monitor->is_asleep && !monitor->is_stopped)
+		ary_cond_wait(&monitor->changed, &monitor->lock);
+	bool goes_on = !monitor->is_stopped;
+
+	ary_mutex_unlock(&monitor->lock);
+	return goes_on;
+}
+
 static void run(void *context)
 {
 	struct ary_memory_monitor *monitor = context;
 
 	do
 		poll_memory(monitor);
-	while (!ary_latch_wait_ms(&monitor->stop, POLL_MS));
+	while (await_sample(monitor));
 }
 
 struct ary_memory_monitor *ary_memory_monitor_start(const struct ary_config *config)
@@ -65,7 +98,9 @@ struct ary_memory_monitor *ary_memory_monitor_start(const struct ary_config *con
 		return NULL;
 	struct ary_memory_monitor *monitor = ARY_NEW(struct ary_memory_monitor);
 
-	ary_latch_init(&monitor->stop);
+	ary_mutex_init(&monitor->lock);
+	ary_cond_init(&monitor->changed);
+	ary_activity_set_wake(wake, monitor);
 	if (ary_thread_start(&monitor->thread, "memory", run, monitor, &err) == ARY_OK)
 		return monitor;
 	ary_diag_failure(ARY_DIAG_WARN, "memory_unwatched", &err);
@@ -77,8 +112,13 @@ void ary_memory_monitor_stop(struct ary_memory_monitor *monitor)
 {
 	if (monitor == NULL)
 		return;
-	ary_latch_open(&monitor->stop);
+	ary_mutex_lock(&monitor->lock);
+	monitor->is_stopped = true;
+	ary_cond_signal(&monitor->changed);
+	ary_mutex_unlock(&monitor->lock);
 	ary_thread_join(&monitor->thread);
-	ary_latch_wait_and_release(&monitor->stop);
+	ary_activity_set_wake(NULL, NULL);
+	ary_cond_release(&monitor->changed);
+	ary_mutex_release(&monitor->lock);
 	free(monitor);
 }

@@ -2,7 +2,11 @@
 /* Follows the memory while the server runs: a limit that changes, and what other programs leave
  * available (base/memory/neighbors.h). An explicit --memory-bytes turns both off.
  *
- * Threads: start and stop belong to one thread. The monitor has a thread of its own. */
+ * A sample reads about ten files, which would be most of what an idle server does. So the monitor
+ * sleeps until the next activity (base/memory/activity.h). It then judges anew, as after a start.
+ *
+ * Threads: start and stop belong to one thread, while no server runs. The monitor has a thread of
+ * its own. */
 #ifndef ARY_APP_SERVE_MEMORY_MONITOR_H
 #define ARY_APP_SERVE_MEMORY_MONITOR_H
 

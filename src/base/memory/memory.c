@@ -3,6 +3,7 @@
 
 #include <stdatomic.h>
 
+#include "base/memory/activity.h"
 #include "base/number.h"
 
 /* The caps follow the clients in steps of this size. */
@@ -117,6 +118,7 @@ void ary_memory_note_client_bytes(uint64_t bytes)
 	if (bytes + STEP_BYTES > before && bytes < before + STEP_BYTES)
 		return;
 	client_bytes = bytes;
+	ary_activity_note();
 	set_caps();
 }
 

@@ -25,11 +25,11 @@ struct ary_neighbors_sample {
 	uint64_t index_bytes;
 };
 
-/* Starts all zero. The fields are private. */
+/* Starts all zero. Only `is_pressed` is public. */
 struct ary_neighbors {
 	uint64_t ceilings[ARY_NEIGHBORS_SAMPLES];
 	uint64_t count;
-	bool is_pressed;
+	bool is_pressed; /* the last verdict refuses new keys */
 };
 
 /* What counts as nearly nil of WHOLE_BYTES. Keys resume at one and a half times that. */

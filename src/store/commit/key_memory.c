@@ -4,6 +4,7 @@
 #include <inttypes.h>
 
 #include "base/diag.h"
+#include "base/memory/activity.h"
 #include "base/memory/memory.h"
 #include "base/memory/pressure.h"
 #include "base/memory/shortage.h"
@@ -90,6 +91,7 @@ void ary_key_memory_update(struct ary_store *store)
 {
 	struct ary_key_memory *memory = &store->key_memory;
 
+	ary_activity_note();
 	follow_limit(store);
 	ary_index_reclaim(store->index);
 	const struct ary_index_usage usage = ary_index_usage(store->index);
