@@ -198,7 +198,8 @@ class Round:
         self.check_all()
 
     def compact(self) -> None:
-        self.ask(self.any_node(), "POST", "/compact" + self.random.choice(["", "?full"])).expect(200)
+        query = self.random.choice(["", "?full"])
+        self.ask(self.any_node(), "POST", "/compact" + query).expect(200)
         self.check_all()
 
     def change_tokens(self) -> None:
