@@ -382,8 +382,8 @@ static void add_process(struct report *report, const struct ary_api *api)
 	begin(report, "process_start_time_seconds", "gauge", "When the process started.");
 	PUT(report, "process_start_time_seconds %" PRIu64 ".%03" PRIu64 "\n",
 	    api->started_ms / 1000, api->started_ms % 1000);
-	add(report, "process_resident_memory_bytes", "gauge", "Memory in use.",
-	    usage.resident_bytes);
+	add(report, "process_resident_memory_bytes", "gauge",
+	    "Memory in use, with the mapped pages of the log.", usage.resident_bytes);
 	add(report, "process_virtual_memory_bytes", "gauge", "Size of the address space.",
 	    usage.virtual_bytes);
 	add(report, "process_open_fds", "gauge", "Open file descriptors.", usage.files);
