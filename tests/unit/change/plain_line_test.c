@@ -61,8 +61,8 @@ TEST(batches_of_common_clients_are_parsed_without_an_allocation)
 		 "{'cmd': 'Set', 'key': 'b', 'value': '', 'expires': 1800000000000}]"),
 		("[\r\n  {\r\n    'cmd': 'Set',\r\n    'key': 'a',\r\n    'meta': {\r\n      'a': "
 		 "'b'\r\n    },\r\n    'value': 'v'\r\n  },\r\n  {'cmd':'Rm','key':'b'}\r\n]\r\n"),
-		"[{'cmd':'Check','key':'a','if_seq':'W/"
-		"\\'7\\''},{'cmd':'Rm','key':'b','if_seq':'7'}]",
+		("[{'cmd':'Check','key':'a','if_seq':'W/\\'7\\''},"
+		 "{'cmd':'Rm','key':'b','if_seq':'7'}]"),
 	};
 	struct ary_buf text = {0}, scratch = {0};
 
