@@ -173,6 +173,9 @@ static void take_head(struct rest *rest, char *out, size_t size)
 	client_reply_release(&reply);
 }
 
+#define HELLO_DIGEST "sha-256=:LPJNul+wow4m6DsqxbninhsWHlwfp0JecwQzYpOLmCQ=:"
+
+/* The value has every attribute. */
 TEST_WITH(cached_response_has_the_same_headers, rest_setup, rest_teardown)
 {
 	struct rest *rest = *state;
@@ -180,11 +183,18 @@ TEST_WITH(cached_response_has_the_same_headers, rest_setup, rest_teardown)
 	char first[2048];
 	char again[2048];
 
-	client_put(rest->client, "/keys/a", "value", 5, "Content-Type: text/x; a=\"b\"", &reply);
+	client_put(rest->client, "/keys/a?ttl=1h", "hello", 5,
+		   "Content-Type: text/x; a=\"b\"\r\nContent-Encoding: br\r\n"
+		   "Aryavarth-Meta-Author: ann\r\nContent-Digest: " HELLO_DIGEST,
+		   &reply);
 	client_reply_release(&reply);
 	rest_await_modified(rest, "/keys/a", &reply);
 	client_reply_release(&reply);
 	take_head(rest, first, sizeof(first));
+	assert_non_null(strstr(first, "Repr-Digest: " HELLO_DIGEST "\r\n"));
+	assert_non_null(strstr(first, "Content-Encoding: br\r\n"));
+	assert_non_null(strcasestr(first, "Aryavarth-Meta-Author: ann\r\n"));
+	assert_non_null(strstr(first, "Aryavarth-Expires: "));
 	assert_non_null(strstr(first, "Content-Type: text/x; a=\"b\"\r\n"));
 	for (int i = 0; i < 5; i++) {
 		take_head(rest, again, sizeof(again));

@@ -5,8 +5,10 @@
 
 Each round runs random steps on a single server, and then on a cluster. After each step, clients
 with random tokens and origins read a few keys several times, so that those are cached."""
+import base64
 import collections
 import datetime
+import hashlib
 import random
 import signal
 import sys
@@ -158,9 +160,12 @@ class Round:
     def put(self) -> None:
         key, ttl, author = self.random.choice(KEYS), self.any_ttl(), self.random.choice(READERS)
         body = self.random.randbytes(self.random.choice(SIZES))
-        self.revisions[key] = self.ask(
-            self.any_node(), "PUT", f"/keys/{key}?ttl={ttl or 'none'}", body,
-            {"Aryavarth-Meta-Author": author}).expect(201, 204).revision()
+        fields = {"Aryavarth-Meta-Author": author}
+        if self.random.random() < 0.5:
+            digest = base64.b64encode(hashlib.sha256(body).digest()).decode()
+            fields["Content-Digest"] = f"sha-256=:{digest}:"
+        self.revisions[key] = self.ask(self.any_node(), "PUT", f"/keys/{key}?ttl={ttl or 'none'}",
+                                       body, fields).expect(201, 204).revision()
         self.model.put(key, Value(body, self.model.expiry(ttl), author))
         self.check_key(key)
 

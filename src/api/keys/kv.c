@@ -306,7 +306,7 @@ static void respond_cached(struct ary_api *api, struct ary_call *call, struct ar
 		response->is_cached = true;
 		return;
 	}
-	respond_value(api, call, value);
+	ary_kv_respond(api, call, value);
 	response->head_variant = head_variant(api, call, response->has_last_modified);
 }
 
