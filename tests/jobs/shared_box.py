@@ -76,6 +76,8 @@ def changed_limit(site, cleanup):
         wait_for("the limit is followed", lambda: metric(node, "memory_limit_bytes") == mib * MIB)
         assert keys_mib - 1 <= node.fill() <= keys_mib + 1
     node.wait_for_event("memory_limit_changed")
+    time.sleep(1.2)  # a small server's monitor would be asleep now
+    assert not node.is_asleep("memory"), "the next write would meet the old limit"
     expect_equal(metric(fixed, "memory_limit_bytes"), 200 * MIB)
 
 

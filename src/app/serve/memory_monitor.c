@@ -22,6 +22,7 @@ struct ary_memory_monitor {
 	struct ary_cond changed;
 	bool is_stopped;
 	bool is_asleep;
+	bool may_sleep; /* by the last sample */
 	struct ary_neighbors neighbors;
 };
 
@@ -41,6 +42,7 @@ static void poll_memory(struct ary_memory_monitor *monitor)
 	struct ary_neighbors_sample sample = {.index_bytes = ary_memory_index_bytes()};
 	struct ary_cgroup_memory memory;
 
+	monitor->may_sleep = false;
 	if (!ary_cgroup_read_memory("", &memory))
 		return;
 	follow_limit(memory.limit_bytes);
@@ -50,6 +52,7 @@ static void poll_memory(struct ary_memory_monitor *monitor)
 	sample.available_bytes = memory.available_bytes;
 	sample.own_bytes = ary_cgroup_read_own_bytes("") + ary_clients_kernel_bytes();
 	ary_memory_set_keys_ceiling(ary_neighbors_judge(&monitor->neighbors, &sample));
+	monitor->may_sleep = ary_neighbors_is_small(&sample);
 }
 
 static void wake(void *context)
@@ -63,14 +66,14 @@ static void wake(void *context)
 	ary_mutex_unlock(&monitor->lock);
 }
 
-/* Waits for POLL_MS, and then for as long as the server is idle. While keys are refused it does not
- * sleep, or the next write would meet an old verdict. Returns false if the thread must end. */
+/* Waits for POLL_MS, and then for as long as a small server is idle. Returns false if the thread
+ * must end. */
 static bool await_sample(struct ary_memory_monitor *monitor)
 {
 	ary_mutex_lock(&monitor->lock);
 	if (!monitor->is_stopped)
 		(void)ary_cond_wait_ms(&monitor->changed, &monitor->lock, POLL_MS);
-	monitor->is_asleep = !ary_activity_take() && !monitor->neighbors.is_pressed;
+	monitor->is_asleep = !ary_activity_take() && monitor->may_sleep;
 	if (monitor->is_asleep)
 		monitor->neighbors = (struct ary_neighbors){.count = 0};
 	while (monitor->is_asleep && !monitor->is_stopped)

@@ -4,6 +4,7 @@
  *
  * A sample reads about ten files, which would be most of what an idle server does. So the monitor
  * sleeps until the next activity (base/memory/activity.h). It then judges anew, as after a start.
+ * It stays awake in a server that holds much of the memory, whose next write needs a sound verdict.
  *
  * Threads: start and stop belong to one thread, while no server runs. The monitor has a thread of
  * its own. */

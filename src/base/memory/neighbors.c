@@ -11,6 +11,11 @@ uint64_t ary_neighbors_low_bytes(uint64_t whole_bytes)
 	return ary_min_u64(ary_min_u64(whole_bytes / 6, 16 * MIB + whole_bytes / 64), 256 * MIB);
 }
 
+bool ary_neighbors_is_small(const struct ary_neighbors_sample *sample)
+{
+	return sample->own_bytes < sample->whole_bytes / 8;
+}
+
 static uint64_t ceiling_of(const struct ary_neighbors_sample *sample, bool is_pressed)
 {
 	uint64_t whole = sample->whole_bytes, low = ary_neighbors_low_bytes(whole);

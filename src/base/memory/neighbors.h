@@ -25,15 +25,19 @@ struct ary_neighbors_sample {
 	uint64_t index_bytes;
 };
 
-/* Starts all zero. Only `is_pressed` is public. */
+/* Starts all zero. The fields are private. */
 struct ary_neighbors {
 	uint64_t ceilings[ARY_NEIGHBORS_SAMPLES];
 	uint64_t count;
-	bool is_pressed; /* the last verdict refuses new keys */
+	bool is_pressed;
 };
 
 /* What counts as nearly nil of WHOLE_BYTES. Keys resume at one and a half times that. */
 uint64_t ary_neighbors_low_bytes(uint64_t whole_bytes);
+
+/* Whether this process holds less than an eighth of the whole. Neither its limit nor one sample can
+ * then refuse the next keys. */
+bool ary_neighbors_is_small(const struct ary_neighbors_sample *sample);
 
 /* Adds SAMPLE. Returns the size of the index at which new keys are refused; UINT64_MAX: none. */
 uint64_t ary_neighbors_judge(struct ary_neighbors *neighbors,

@@ -69,3 +69,13 @@ TEST(server_that_is_alone_has_no_ceiling)
 {
 	assert_int_equal(judge(ARY_NEIGHBORS_SAMPLES, 240, 6), UINT64_MAX / MIB);
 }
+
+TEST(small_process_may_grow_by_an_eighth_even_if_one_sample_finds_nothing_available)
+{
+	struct ary_neighbors_sample sample = {WHOLE * MIB, 0, WHOLE * MIB / 8, 10 * MIB};
+
+	assert_false(ary_neighbors_is_small(&sample));
+	sample.own_bytes--;
+	assert_true(ary_neighbors_is_small(&sample));
+	assert_int_equal(ary_neighbors_judge(&neighbors, &sample) / MIB, 10 + WHOLE / 8);
+}
