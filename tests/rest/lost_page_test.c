@@ -81,3 +81,17 @@ TEST(truncated_segment_fails_a_hot_multiget_and_not_the_server)
 	expect_pages_to_fail_after_truncation(*state, "/keys?key=k00&key=k19&key=k07",
 					      "/keys?key=k00");
 }
+
+TEST(segment_that_ends_within_a_mapped_page_is_reported_as_truncated)
+{
+	struct rest *rest = *state;
+	struct client_reply reply;
+
+	fill(rest);
+	for (int i = 0; i < 20; i++)
+		rest_expect(rest, "GET", "/keys?key=k00", 200);
+	file_truncate(rest->server->store, "0.log", VALUE_BYTES / 2);
+	assert_int_equal(client_ask(rest->client, "GET", "/keys?key=k00", NULL, &reply), 500);
+	assert_non_null(memmem(reply.body, reply.body_size, "ends at", strlen("ends at")));
+	client_reply_release(&reply);
+}

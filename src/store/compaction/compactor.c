@@ -131,6 +131,8 @@ static void note_blocks(struct ary_store *store)
 void ary_compactor_consider(struct ary_store *store)
 {
 	note_blocks(store);
+	if (ary_mapping_needs_trim(store))
+		ary_compactor_wake(store);
 	if (ary_trigger_is_due(store))
 		(void)request_run(store, ARY_EFFORT_AUTOMATIC);
 }

@@ -12,12 +12,17 @@ bool ary_mapping_is_allowed(const struct ary_store *store)
 	       ary_min_u64(store->options.map_bytes_max, ary_memory_map_bytes());
 }
 
+bool ary_mapping_needs_trim(const struct ary_store *store)
+{
+	return atomic_load(&store->has_mapped) && !ary_mapping_is_allowed(store);
+}
+
 void ary_mapping_trim(struct ary_store *store)
 {
 	struct ary_log_cursor all = {.count = 0};
 	uint64_t seq;
 
-	if (!atomic_load(&store->has_mapped) || ary_mapping_is_allowed(store) ||
+	if (!ary_mapping_needs_trim(store) ||
 	    ary_log_cursor_pin(store, 0, ARY_CURSOR_ALL_SEGMENTS, &all, &seq, NULL) != ARY_OK)
 		return;
 	atomic_store(&store->has_mapped, false);

@@ -13,7 +13,10 @@
 /* Whether the log of STORE is within the option `map_bytes_max` and ary_memory_map_bytes. */
 bool ary_mapping_is_allowed(const struct ary_store *store);
 
-/* Unmaps the pages of all segments, unless mapping is allowed. Threads: the compaction thread. */
+/* Whether pages may be mapped, although mapping is no longer allowed. */
+bool ary_mapping_needs_trim(const struct ary_store *store);
+
+/* Unmaps the pages of all segments, if that is needed. Threads: the compaction thread. */
 void ary_mapping_trim(struct ary_store *store);
 
 #endif

@@ -177,10 +177,11 @@ enum ary_status ary_multiread_read(struct ary_multiread *multiread, size_t numbe
 		status = ary_listed_charge(&record->entry, multiread->charge, err);
 	if (status != ARY_OK)
 		return status;
-	status = copy_mapped(multiread, record)
-			 ? ary_listed_decode(record->segment, key, &record->entry, value, err)
-			 : ary_listed_read(record->segment, key, &record->entry,
-					   multiread->may_block, value, err);
+	/* A copy that fails to verify is read again, because a truncated page reads as zeros. */
+	if (!copy_mapped(multiread, record) ||
+	    ary_listed_decode(record->segment, key, &record->entry, value, NULL) != ARY_OK)
+		status = ary_listed_read(record->segment, key, &record->entry, multiread->may_block,
+					 value, err);
 	multiread->reads += status != ARY_WOULD_BLOCK;
 	if (status == ARY_CORRUPT)
 		ary_replicator_report_damage(multiread->store, err);

@@ -165,6 +165,14 @@ TEST(log_may_take_a_quarter_of_the_spare_memory)
 	assert_int_equal(ary_memory_map_bytes(), 0);
 }
 
+static void expect_unmapped(size_t segments)
+{
+	for (int waits = 0; unmaps < segments && waits < 3000; waits++)
+		ary_thread_sleep(10);
+	assert_true(unmaps >= segments);
+	assert_int_equal(reads_when_hot(), KEYS);
+}
+
 TEST(log_that_outgrows_the_bound_is_unmapped)
 {
 	test.options.map_bytes_max = 100000;
@@ -175,8 +183,15 @@ TEST(log_that_outgrows_the_bound_is_unmapped)
 
 	for (int i = 0; i < 3; i++)
 		store_test_fill(&test, KEYS);
-	for (int waits = 0; unmaps < segments && waits < 3000; waits++)
-		ary_thread_sleep(10);
-	assert_true(unmaps >= segments);
-	assert_int_equal(reads_when_hot(), KEYS);
+	expect_unmapped(segments);
+}
+
+TEST(log_is_unmapped_at_the_next_write_after_the_memory_has_shrunk)
+{
+	test.options.rotate_bytes = MIB;
+	open_filled();
+	assert_in_range(reads_when_hot(), 0, 16);
+	ary_memory_set_keys_ceiling(0);
+	(void)store_test_set(&test, "k0", "k0");
+	expect_unmapped(1);
 }
