@@ -17,7 +17,8 @@
 enum { WINDOW_BITS = 15 + 16, MEMORY_LEVEL = 8, STEP_BYTES = 4096, UNPACKED_BYTES = 16384 };
 
 enum {
-	RAW_WINDOW_BITS = -15, /* deflate blocks without a header or a trailer */
+	FRAME_WINDOW_BITS_MIN = 10,
+	FRAME_WINDOW_BITS_MAX = 15,
 	DEFLATE_STATE_BYTES = 270 * 1024,
 	/* A shorter text gains too little to pay for zlib's state. */
 	DEFLATE_BYTES_MIN = 512,
@@ -105,6 +106,19 @@ size_t ary_gzip_frame_overhead(size_t text_bytes)
 	return text_bytes > 0 ? (count_stored_blocks(text_bytes) + 1) * STORED_HEAD_BYTES : 0;
 }
 
+/* Begins deflate blocks without a header or a trailer. zlib's window and hash table get no larger
+ * than a text of SIZE bytes needs: clearing the largest ones costs more than a short frame does. */
+static bool begin_frame(z_stream *stream, size_t size)
+{
+	int bits = FRAME_WINDOW_BITS_MIN;
+
+	while (bits < FRAME_WINDOW_BITS_MAX && (size_t)1 << bits < size)
+		bits++;
+	return deflateInit2(stream, ARY_GZIP_FAST, Z_DEFLATED, -bits,
+			    MEMORY_LEVEL - (FRAME_WINDOW_BITS_MAX - bits),
+			    Z_DEFAULT_STRATEGY) == Z_OK;
+}
+
 /* Replaces the SIZE bytes at TEXT with flushed deflate blocks. Returns their size. 0: they would be
  * no shorter, or memory ran out; TEXT is then unchanged. */
 static size_t deflate_text(uint8_t *text, size_t size)
@@ -113,8 +127,7 @@ static size_t deflate_text(uint8_t *text, size_t size)
 	uint8_t *blocks = ary_try_alloc(size);
 	size_t blocks_bytes = 0;
 
-	if (blocks != NULL && deflateInit2(&stream, ARY_GZIP_FAST, Z_DEFLATED, RAW_WINDOW_BITS,
-					   MEMORY_LEVEL, Z_DEFAULT_STRATEGY) == Z_OK) {
+	if (blocks != NULL && begin_frame(&stream, size)) {
 		stream.next_in = text;
 		stream.next_out = blocks;
 		stream.avail_in = stream.avail_out = (unsigned)size;
