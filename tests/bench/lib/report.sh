@@ -143,7 +143,7 @@ print_headlines() {
 	headline 'read 100 keys at once' 'multi-get of 100 keys' Redis
 	headline 'write 100 B durably' 'PUT 100 B' Redis etcd
 	headline 'write 100 keys in a durable transaction' 'transaction of 100 keys' Redis
-	headline 'nothing, for a second' 'idle, a million keys' Redis
+	headline 'send nothing for a second' 'idle, a million keys' Redis
 }
 
 print_how_to_measure() {
@@ -204,6 +204,7 @@ print_page() {
 		processors, rounded up, as `GOMAXPROCS`. Both lower its processor time.
 	END
 	print_losses
+	echo
 	cat "$tables"
 	print_origins
 	print_how_to_measure
