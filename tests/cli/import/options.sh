@@ -80,7 +80,8 @@ store=--dir=fresh
 expect 0 import "$store" --if-absent feed
 assert_stderr 'internal keys of a store): aryavarth:places'
 expect 0 stat "$store" far/B
-has out '^seq [12]$'
+# The five Parts of a later value may be written first.
+has out '^seq [2-7]$'
 grep '"key":"far/B"' feed | jq -c '.ttl = 60' >edited
 expect 0 import "$store" edited
 assert_stderr 'unknown fields): ttl'
