@@ -29,15 +29,22 @@ static void handle_sigbus(int number, siginfo_t *info, void *context)
 		(void)pthread_kill(pthread_self(), number);
 }
 
-/* With SA_NODEFER the signal stays unblocked. So the jump need not restore the signal mask, which
- * would cost a system call for each copy. */
 static void install(void)
 {
-	struct sigaction action = {.sa_sigaction = handle_sigbus,
-				   .sa_flags = SA_SIGINFO | SA_NODEFER};
+	struct sigaction action = {.sa_sigaction = handle_sigbus, .sa_flags = SA_SIGINFO};
 
 	ARY_CHECK(sigemptyset(&action.sa_mask) == 0);
 	ARY_CHECK(sigaction(SIGBUS, &action, &action_before) == 0);
+}
+
+/* The jump out of the handler leaves SIGBUS blocked. sigsetjmp could restore the mask, but that
+ * costs a system call for each copy. */
+static void unblock_sigbus(void)
+{
+	sigset_t set;
+
+	ARY_CHECK(sigemptyset(&set) == 0 && sigaddset(&set, SIGBUS) == 0);
+	ARY_CHECK(pthread_sigmask(SIG_UNBLOCK, &set, NULL) == 0);
 }
 
 bool ary_mapped_copy(void *to, const uint8_t *from, size_t size)
@@ -47,6 +54,7 @@ bool ary_mapped_copy(void *to, const uint8_t *from, size_t size)
 	ARY_CHECK(pthread_once(&install_once, install) == 0);
 	if (sigsetjmp(point, 0) != 0) {
 		recovery = NULL;
+		unblock_sigbus();
 		return false;
 	}
 	recovery = &point;
