@@ -477,24 +477,25 @@ static const struct ary_command commands[] = {
 	  .on_miss = "a prefix has no owner or several, a shard does not respond or has no "
 	    "placement map, something stays unrepaired, or no plan is possible, as during a move",
 	  .on_failure = "the output has failed" },
-	{ .name = "token", .bit = ARY_FOR_TOKEN, .arguments = "NAME PERMISSION [PREFIX]",
-	  .run = ary_cmd_token, .arguments_min = 2, .arguments_max = 3,
+	{ .name = "token", .bit = ARY_FOR_TOKEN, .arguments = "NAME PERMISSION [PREFIX...]",
+	  .run = ary_cmd_token, .arguments_min = 2, .arguments_max = SIZE_MAX,
 	  .group = ARY_GROUP_SERVER,
 	  .help = "make a token for clients of a server",
-	  .more = "Prints a line for the file of 'serve --tokens' to standard output, and the "
-	    "token to standard error. The line has only a digest, from which nobody can find "
-	    "out the token.\n"
+	  .more = "The file of 'serve --tokens' gets a line for each PREFIX. A line has only a "
+	    "digest of the token. Without --add, the lines go to standard output, and the token "
+	    "to standard error.\n"
 	    "PERMISSION is stats, get, read, write or admin; each includes those before it. "
-	    "With a PREFIX, the permission covers only keys that begin with PREFIX. The NAME "
-	    "'anyone' makes a line for all clients, also without a token. Limits such as "
-	    "keys=1000 value=64k writes=20 may be added to the line, after its prefix.",
-	  .examples = "aryavarth token web write shop/ >>tokens 2>web.token\n"
+	    "With a PREFIX, it covers only keys that begin with PREFIX. Of several prefixes, each "
+	    "must end with / or a colon. The NAME 'anyone' stands for all clients, also without "
+	    "a token. Limits such as keys=1000 value=64k writes=20 may be added to a line, after "
+	    "its prefix.",
+	  .examples = "aryavarth token --add tokens web write shop/ cart/ >web.token\n"
 		      "aryavarth token anyone read public/ >>tokens\n",
 	  .if_missing = "Give the token a name and a permission, such as: aryavarth token web "
 			"write",
-	  .if_too_many = "token takes one prefix. One with spaces needs quotes: "
-			 "aryavarth token web write 'two words'",
-	  .on_failure = "the system has no random bytes, or the output has failed" },
+	  .on_usage = "the command line is wrong, or FILE is invalid or already has NAME",
+	  .on_failure = "FILE cannot be changed, the system has no random bytes, or the output has "
+	    "failed" },
 	{ .name = "version", .bit = ARY_FOR_VERSION, .arguments = "", .run = ary_cmd_version,
 	  .group = ARY_GROUP_ABOUT,
 	  .help = "print the version of the program", .more = "-V and --version do the same.",

@@ -27,6 +27,14 @@ expect 2 token 'two words' read
 expect 2 token '#web' read
 expect 2 token prom stats shop/
 expect 2 token web read a b
+expect 2 token web write shop/ keys=1
+expect 0 token anyone read app/ prod/
+assert_stdout 'anyone   read  - app/\nanyone   read  - prod/\n'
+# As the only prefix, any word counts.
+expect 0 token anyone read ''
+assert_stdout 'anyone   read  -\n'
+expect 0 token anyone read keys=1
+has out ' - keys'
 
 # A file that is wrong or missing: the server does not start, and repeats nothing of it.
 expect 2 serve --dir data --tokens nothing

@@ -62,10 +62,20 @@ static const char *check_line(const struct ary_token_line *line,
 	return line->kind == ARY_LINE_JWT ? "no issuer line has the name of this jwt line" : NULL;
 }
 
-/* Checks LINES, of which those from index FIRST on are issuers. */
-static enum ary_status check_lines(const struct ary_token_lines *lines, size_t first,
-				   struct ary_error *err)
+/* The index from which on LINES are issuers. */
+static size_t find_first(const struct ary_token_lines *lines)
 {
+	size_t first = lines->count;
+
+	while (first > 0 && lines->items[first - 1].kind == ARY_LINE_ISSUER)
+		first--;
+	return first;
+}
+
+enum ary_status ary_issuers_check(const struct ary_token_lines *lines, struct ary_error *err)
+{
+	size_t first = find_first(lines);
+
 	if (lines->count - first > ARY_ISSUERS_MAX)
 		return ary_token_line_fail(&lines->items[first + ARY_ISSUERS_MAX],
 					   "there are more than 32 issuers", err);
@@ -179,12 +189,9 @@ enum ary_status ary_issuers_create(const struct ary_token_lines *lines,
 				   struct ary_error *err)
 {
 	struct ary_issuers *issuers = NULL;
-	size_t first = lines->count;
-	enum ary_status status;
+	size_t first = find_first(lines);
+	enum ary_status status = ary_issuers_check(lines, err);
 
-	while (first > 0 && lines->items[first - 1].kind == ARY_LINE_ISSUER)
-		first--;
-	status = check_lines(lines, first, err);
 	if (status == ARY_OK && first < lines->count) {
 		issuers = ARY_NEW(struct ary_issuers);
 		atomic_init(&issuers->refs, 1);

@@ -18,6 +18,10 @@
 
 enum { ARY_ISSUERS_MAX = 32 };
 
+/* Fails with INVALID if the `issuer` and `jwt` lines among LINES contradict each other. */
+ARY_MUST_CHECK enum ary_status ary_issuers_check(const struct ary_token_lines *lines,
+						 struct ary_error *err);
+
 /* Makes the issuers of LINES, with the JWK sets of KEYS (NULL: issuers are refused). Returns a
  * reference, or NULL if LINES have no issuer. Fails with INVALID if lines contradict each other,
  * with NO_MEMORY, or as KEYS does. */

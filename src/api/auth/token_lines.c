@@ -161,7 +161,7 @@ static const char *read_jwt_prefix(struct ary_token_line *line, struct ary_bytes
 	return fault != NULL ? fault : decode(after, &line->suffix);
 }
 
-static bool is_limit(struct ary_bytes word)
+bool ary_token_line_is_limit(struct ary_bytes word)
 {
 	return ary_bytes_start_with(word, ary_bytes_of("keys=")) ||
 	       ary_bytes_start_with(word, ary_bytes_of("value=")) ||
@@ -174,11 +174,11 @@ static const char *read_prefix(struct ary_token_line *line, struct ary_bytes tex
 	if (text.size > 0 && text.data[0] == '#')
 		return "a comment needs a line of its own, and a # in a prefix is written as %23";
 	if (line->kind == ARY_LINE_JWT)
-		return text.size == 0 || is_word(text, "-") || is_limit(text)
+		return text.size == 0 || is_word(text, "-") || ary_token_line_is_limit(text)
 			       ? "a jwt line needs a prefix, before its limits"
 			       : read_jwt_prefix(line, text);
 	/* As the last word, keys=5 is a prefix, as it was before there were limits. */
-	if (has_limits && is_limit(text))
+	if (has_limits && ary_token_line_is_limit(text))
 		return "a prefix must come before the limits; - stands for all keys";
 	if (!is_word(text, "-"))
 		return decode(text, &line->prefix);

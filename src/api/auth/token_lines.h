@@ -52,6 +52,9 @@ ARY_MUST_CHECK enum ary_status ary_token_lines_parse(struct ary_bytes text,
 
 void ary_token_lines_release(struct ary_token_lines *lines);
 
+/* Whether WORD has the form of a limit, such as keys=10. */
+bool ary_token_line_is_limit(struct ary_bytes word);
+
 /* Fails with INVALID, the number of LINE, and the message FAULT. */
 enum ary_status ary_token_line_fail(const struct ary_token_line *line, const char *fault,
 				    struct ary_error *err);

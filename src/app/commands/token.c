@@ -1,79 +1,199 @@
 /* SPDX-License-Identifier: MIT */
-/* The command token: makes a token, and the line for the file of `serve --tokens`. */
+/* The command token: makes a token, and its lines for the file of `serve --tokens`. */
 #include <stdio.h>
+#include <string.h>
 
+#include "api/auth/issuers.h"
+#include "api/auth/token_lines.h"
 #include "api/auth/tokens.h"
 #include "app/command.h"
 #include "app/options/console.h"
+#include "app/serve/token_file.h"
 #include "base/base64.h"
+#include "env/appender.h"
 #include "env/env.h"
 
-enum { TOKEN_BYTES = 32 };
+enum { TOKEN_BYTES = 32, FIRST_PREFIX = 2, ADD_TRIES = 5 };
 
 /* Lets secret scanners recognize a token. */
 #define TOKEN_PREFIX "ary_"
 
-/* Fills OUT, which is empty, with a new token. */
-static enum ary_status make_token(struct ary_buf *out, struct ary_error *err)
+struct token {
+	struct ary_bytes name;
+	enum ary_permission permission;
+	struct ary_buf secret; /* empty for `anyone` */
+	struct ary_buf lines;
+};
+
+static bool is_anyone(const struct token *token)
+{
+	return ary_bytes_equal(token->name, ary_bytes_of(ARY_TOKENS_ANYONE));
+}
+
+/* ---- The arguments ---- */
+
+/* Returns why PREFIX may not be meant as a prefix, or NULL. A space that lacks its quotes must not
+ * turn `my files/` into a grant on `my`. */
+static const char *find_doubt(const char *prefix, bool is_alone)
+{
+	size_t size = strlen(prefix);
+
+	if (size == 0)
+		return "a PREFIX is empty; for all keys, give none";
+	if (ary_token_line_is_limit(ary_bytes_of(prefix)))
+		return "a limit such as keys=1 is no PREFIX; append it to the token's line in the "
+		       "file";
+	if (is_alone || prefix[size - 1] == '/' || prefix[size - 1] == ':')
+		return NULL;
+	return "of several prefixes, each must end with / or a colon. One with spaces needs "
+	       "quotes: 'two words/'. For any other prefix, copy the token's line in the file";
+}
+
+/* Reads the arguments into TOKEN. Returns a message if they are wrong. */
+static const char *read_arguments(const struct ary_config *config, struct token *token)
+{
+	bool is_alone = config->argument_count == FIRST_PREFIX + 1;
+	/* Scripts rely on this form, in which any word is a prefix. */
+	bool takes_any = is_alone && !config->is_set[ARY_OPTION_add_to];
+
+	token->name = ary_bytes_of(config->arguments[0]);
+	if (!ary_tokens_is_name(token->name))
+		return "a NAME may have letters, digits and !#$%&'*+-.^_`|~, and must not begin "
+		       "with #";
+	if (!ary_permission_find(ary_bytes_of(config->arguments[1]), &token->permission))
+		return "PERMISSION must be stats, get, read, write or admin";
+	for (size_t i = FIRST_PREFIX; i < config->argument_count; i++) {
+		const char *doubt = takes_any ? NULL : find_doubt(config->arguments[i], is_alone);
+
+		if (token->permission == ARY_PERMISSION_STATS && config->arguments[i][0] != '\0')
+			return "statistics cover all keys, so the permission stats takes no PREFIX";
+		if (doubt != NULL)
+			return doubt;
+	}
+	return NULL;
+}
+
+/* ---- Making the token ---- */
+
+static enum ary_status make_secret(struct token *token, struct ary_error *err)
 {
 	uint8_t entropy[TOKEN_BYTES];
 	enum ary_status status = ary_random(ary_env_posix(), entropy, sizeof(entropy), err);
 
 	if (status == ARY_OK &&
-	    !(ary_buf_append(out, ary_bytes_of(TOKEN_PREFIX)) &&
-	      ary_base64url_encode((struct ary_bytes){entropy, sizeof(entropy)}, out)))
+	    !(ary_buf_append(&token->secret, ary_bytes_of(TOKEN_PREFIX)) &&
+	      ary_base64url_encode((struct ary_bytes){entropy, sizeof(entropy)}, &token->secret)))
 		status = ary_fail(err, ARY_NO_MEMORY, "out of memory");
 	return status;
 }
 
-/* Prints the line for the token file to standard output, and then TOKEN (empty: there is none) to
- * standard error. TOKEN is printed only if the line was written, because it is useless without the
- * line. */
-static enum ary_exit print(struct ary_bytes name, enum ary_permission permission,
-			   struct ary_bytes prefix, struct ary_bytes token)
+static enum ary_status make_lines(const struct ary_config *config, struct token *token,
+				  struct ary_error *err)
 {
 	uint8_t digest[ARY_SHA256_BYTES];
-	struct ary_buf line = {.size = 0};
-	bool fits;
+	size_t i = FIRST_PREFIX;
 
-	ary_sha256(token, digest);
-	fits = ary_tokens_append_line(&line, name, permission, token.size > 0 ? digest : NULL,
-				      prefix);
-	if (fits)
-		ary_console_write(ary_buf_view(&line));
-	ary_buf_release(&line);
-	if (!fits)
-		return ary_complain(ARY_EXIT_STORE, "out of memory");
+	ary_sha256(ary_buf_view(&token->secret), digest);
+	do {
+		const char *prefix = i < config->argument_count ? config->arguments[i] : "";
+
+		if (!ary_tokens_append_line(&token->lines, token->name, token->permission,
+					    is_anyone(token) ? NULL : digest, ary_bytes_of(prefix)))
+			return ary_fail(err, ARY_NO_MEMORY, "out of memory");
+	} while (++i < config->argument_count);
+	return ARY_OK;
+}
+
+/* Prints the lines to standard output, and then the token to standard error. The token is printed
+ * only if the lines were written, because it is useless without them. */
+static enum ary_exit print(const struct token *token)
+{
+	ary_console_write(ary_buf_view(&token->lines));
 	/* If the output failed, ary_console_finish prints the reason. */
-	if (ary_console_flush() && token.size > 0)
-		fprintf(stderr, "%.*s\n", (int)token.size, (const char *)token.data);
+	if (ary_console_flush() && !is_anyone(token))
+		fprintf(stderr, "%.*s\n", (int)token->secret.size,
+			(const char *)token->secret.data);
 	return ARY_EXIT_OK;
+}
+
+/* ---- --add ---- */
+
+/* Fails with INVALID if a server would refuse TEXT, a token file, or if TEXT has TOKEN's name. A
+ * token is revoked by its name, so two tokens must not share one. */
+static enum ary_status check_file(struct ary_bytes text, const struct token *token,
+				  struct ary_error *err)
+{
+	struct ary_token_lines lines = {.count = 0};
+	enum ary_status status = ary_token_lines_parse(text, &lines, err);
+
+	if (status == ARY_OK)
+		status = ary_issuers_check(&lines, err);
+	for (size_t i = 0; status == ARY_OK && !is_anyone(token) && i < lines.count; i++) {
+		if (ary_bytes_equal(lines.items[i].name, token->name))
+			status = ary_token_line_fail(
+				&lines.items[i],
+				"this NAME is taken. Choose another, or delete its lines to revoke "
+				"it. To give it another prefix, copy its line",
+				err);
+	}
+	ary_token_lines_release(&lines);
+	return status;
+}
+
+static enum ary_status try_to_add(const char *path, const struct token *token,
+				  struct ary_error *err)
+{
+	struct ary_appender *file;
+	enum ary_status status = ary_appender_open(path, ARY_WATCHED_FILE_BYTES_MAX, &file, err);
+
+	if (status != ARY_OK)
+		return status;
+	status = check_file(ary_appender_text(file), token, err);
+	status = status == ARY_OK ? ary_appender_commit(file, ary_buf_view(&token->lines), err)
+				  : ary_error_wrap(err, status, "%s", path);
+	ary_appender_close(file);
+	return status;
+}
+
+/* Adds the lines to the file at PATH, and then prints the token to standard output. */
+static enum ary_exit add(const char *path, const struct token *token)
+{
+	enum ary_status status = ARY_EXISTS;
+	struct ary_error err;
+
+	for (unsigned i = 0; i < ADD_TRIES && status == ARY_EXISTS; i++)
+		status = try_to_add(path, token, &err);
+	if (status == ARY_INVALID)
+		return ary_token_file_complain(path, &err);
+	if (status != ARY_OK)
+		return ary_complain(ARY_EXIT_STORE, "%s", err.text);
+	if (is_anyone(token))
+		return ARY_EXIT_OK;
+	ary_console_write(ary_buf_view(&token->secret));
+	ary_console_write(ary_bytes_of("\n"));
+	if (ary_console_flush())
+		return ARY_EXIT_OK;
+	return ary_complain(ARY_EXIT_STORE, "the token is lost; delete the lines of %.*s from %s",
+			    (int)token->name.size, (const char *)token->name.data, path);
 }
 
 enum ary_exit ary_cmd_token(const struct ary_config *config)
 {
-	struct ary_bytes name = ary_bytes_of(config->arguments[0]);
-	struct ary_bytes prefix =
-		ary_bytes_of(config->argument_count > 2 ? config->arguments[2] : "");
-	struct ary_buf token = {.size = 0};
+	struct token token = {.secret = {0}};
+	const char *fault = read_arguments(config, &token);
 	struct ary_error err;
-	enum ary_permission permission;
 	enum ary_exit code;
 
-	if (!ary_tokens_is_name(name))
-		return ary_complain(ARY_EXIT_USAGE, "a NAME may have letters, digits and "
-						    "!#$%%&'*+-.^_`|~, and must not begin with #");
-	if (!ary_permission_find(ary_bytes_of(config->arguments[1]), &permission))
-		return ary_complain(ARY_EXIT_USAGE,
-				    "PERMISSION must be stats, get, read, write or admin");
-	if (permission == ARY_PERMISSION_STATS && prefix.size > 0)
-		return ary_complain(
-			ARY_EXIT_USAGE,
-			"statistics cover all keys, so the permission stats takes no PREFIX");
-	if (!ary_bytes_equal(name, ary_bytes_of(ARY_TOKENS_ANYONE)) &&
-	    make_token(&token, &err) != ARY_OK)
-		return ary_complain(ARY_EXIT_STORE, "%s", err.text);
-	code = print(name, permission, prefix, ary_buf_view(&token));
-	ary_buf_release(&token);
+	if (fault != NULL)
+		return ary_complain(ARY_EXIT_USAGE, "%s", fault);
+	if ((!is_anyone(&token) && make_secret(&token, &err) != ARY_OK) ||
+	    make_lines(config, &token, &err) != ARY_OK)
+		code = ary_complain(ARY_EXIT_STORE, "%s", err.text);
+	else if (config->is_set[ARY_OPTION_add_to])
+		code = add(config->add_to, &token);
+	else
+		code = print(&token);
+	ary_buf_release(&token.secret);
+	ary_buf_release(&token.lines);
 	return code;
 }

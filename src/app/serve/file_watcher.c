@@ -13,16 +13,13 @@ enum {
 	QUIET_POLLS = 4,
 	DEBOUNCE_POLLS_MAX = 5,
 	LAST_POLLS = 2,
-	/* The size limit of a watched file. A token file of this size has some ten thousand
-	 * tokens. */
-	FILE_BYTES_MAX = 4 * 1024 * 1024,
 };
 
 /* ---- Reading ---- */
 
 static enum ary_status read_file(const char *path, struct ary_buf *out, struct ary_error *err)
 {
-	enum ary_status status = ary_input_read_all(path, FILE_BYTES_MAX, out, err);
+	enum ary_status status = ary_input_read_all(path, ARY_WATCHED_FILE_BYTES_MAX, out, err);
 
 	/* Windows PowerShell writes files as UTF-16. */
 	if (status == ARY_OK && !ary_transcode_utf16(out))

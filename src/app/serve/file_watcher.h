@@ -16,7 +16,11 @@
 #include "base/status.h"
 #include "env/thread.h"
 
-enum { ARY_WATCHED_FILES_MAX = 3 };
+enum {
+	ARY_WATCHED_FILES_MAX = 3,
+	/* A token file of this size has some ten thousand tokens. */
+	ARY_WATCHED_FILE_BYTES_MAX = 4 * 1024 * 1024,
+};
 
 /* The contents of the watched files, in the order of their paths. */
 struct ary_file_contents {

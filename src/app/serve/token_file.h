@@ -49,7 +49,7 @@ void ary_token_file_keep_copies(struct ary_token_file *file);
 /* Stops the watcher thread, and frees what FILE holds. Idempotent. */
 void ary_token_file_close(struct ary_token_file *file);
 
-/* Prints ERR, the reason why the server cannot start. If the token file at PATH lacks its final
+/* Prints ERR, the reason why a command cannot start. If the token file at PATH lacks its final
  * newline, adds the command that mends it. Returns ARY_EXIT_USAGE. */
 enum ary_exit ary_token_file_complain(const char *path, const struct ary_error *err);
 
