@@ -36,7 +36,9 @@ RUN apt-get update \
 	&& install -d -m 700 -o 65532 -g 65532 /data
 COPY --from=build /image/usr/local/ /usr/local/
 USER 65532:65532
-VOLUME /data
+# Commands such as undo need temporary files, also on a read-only root. The files can be as large as
+# the store, so they belong neither in memory nor in /data. The volume inherits /tmp's mode, 1777.
+VOLUME /data /tmp
 EXPOSE 8080
 STOPSIGNAL SIGTERM
 HEALTHCHECK --interval=10s --timeout=5s --start-period=60s CMD ["aryavarth", "health"]

@@ -16,6 +16,7 @@ x-store: &store
   # Before you limit an existing store, see docs/operate/OPERATIONS.md, "Memory".
   # mem_limit: 256m
   # memswap_limit: 256m
+  # The image brings a volume for /tmp, which commands such as undo need.
   read_only: true
   cap_drop:
     - ALL

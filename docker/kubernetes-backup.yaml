@@ -64,7 +64,11 @@ spec:
                 - name: secret
                   mountPath: /secret
                   readOnly: true
+                - name: tmp
+                  mountPath: /tmp
           volumes:
+            - name: tmp
+              emptyDir: {}
             - name: backup
               persistentVolumeClaim:
                 claimName: aryavarth-backup

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 # An idle pod with the backups, in which you run `aryavarth restore`. See KUBERNETES.md.
+# `restore` needs no volume for /tmp. Kubernetes would refuse to add one to an existing Pod.
 apiVersion: v1
 kind: Pod
 metadata:

@@ -138,7 +138,12 @@ spec:
             - name: secret
               mountPath: /secret
               readOnly: true
+            - name: tmp
+              mountPath: /tmp
       volumes:
+        # For the temporary files of commands such as undo.
+        - name: tmp
+          emptyDir: {}
         - name: secret
           secret:
             secretName: aryavarth

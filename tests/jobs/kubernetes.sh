@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: the commands of KUBERNETES.md start a cluster, back it up, add a node to it, and
+# Promise: the commands of KUBERNETES.md start a cluster, undo an accident, back up, add a node, and
 # bring back a pod that has lost its volume. With ARYAVARTH_CASES=all, they also add a shard, and
-# restore with and without shards. Processes stand in for the pods, with the arguments and variables
-# of the manifests; each has a loopback address in place of its name.
+# restore with and without shards. Processes stand in for the pods, with the arguments, variables
+# and /tmp of the manifests; each has a loopback address in place of its name.
 # Tier: tsan_soak
 # shellcheck source=tests/lib/job.sh
 . "$(dirname "$0")/../lib/job.sh"
@@ -35,13 +35,20 @@ localize() {
 
 # Writes files for the objects of a manifest. A StatefulSet has NAME.pods, NAME.template with the
 # command line of a pod, and each probe's port and path. The CronJob has its command line in `job`.
+# The folder NAME.tmp stands for a /tmp that is an emptyDir on a disk.
 read_manifest() {
 	/usr/bin/python3 - "$1" <<'END'
-import sys, yaml
+import os, sys, yaml
+def make_tmp(name: str, pod: dict) -> None:
+    on_disk = [volume["name"] for volume in pod["volumes"] if volume.get("emptyDir") == {}]
+    if any({"name": v, "mountPath": "/tmp"} in pod["containers"][0]["volumeMounts"]
+           for v in on_disk):
+        os.makedirs(name + ".tmp", exist_ok=True)
 for item in yaml.safe_load_all(open(sys.argv[1])):
     name, spec = item["metadata"]["name"], item["spec"]
     if item["kind"] == "StatefulSet":
         container, = spec["template"]["spec"]["containers"]
+        make_tmp(name, spec["template"]["spec"])
         env = [v["name"] + "=" + v["value"] for v in container["env"] if "value" in v]
         print(*(f"{name}-{i}" for i in range(spec["replicas"])), sep="\n",
               file=open(name + ".pods", "w"))
@@ -52,6 +59,7 @@ for item in yaml.safe_load_all(open(sys.argv[1])):
         print(*env, "aryavarth", *container["args"], file=open(name + ".template", "w"))
     elif item["kind"] == "CronJob":
         container, = spec["jobTemplate"]["spec"]["template"]["spec"]["containers"]
+        make_tmp("job", spec["jobTemplate"]["spec"]["template"]["spec"])
         print("aryavarth", *container["args"], file=open("job", "w"))
 END
 }
@@ -99,14 +107,15 @@ roll_out() {
 	done
 }
 
-# in_container [VARIABLE=VALUE...] COMMAND...: the root is read-only, so there is no /tmp.
+# in_container OBJECT [VARIABLE=VALUE...] COMMAND...: the root is read-only, so there is a /tmp only
+# if the object's manifest has one.
 in_container() {
-	env TMPDIR="$work/none" "$@" >said 2>&1
+	env TMPDIR="$work/$1.tmp" "${@:2}" >said 2>&1
 }
 
 # in_pod NAME -- COMMAND...: runs it with the variables of that pod, and the file `input`.
 in_pod() {
-	variables=
+	local object=${1%-[0-9]} variables=
 	[ "$1" = aryavarth-restore ] || variables=$(command_of "$1" |
 		sed 's/ aryavarth serve .*--listen / ARYAVARTH_SERVER=/')
 	shift 2
@@ -115,7 +124,7 @@ in_pod() {
 		set -- "$@" "$(printf '%s\n' "$word" | localize)"
 	done
 	# shellcheck disable=SC2086 # these are words
-	in_container $variables "$@" <input
+	in_container "$object" $variables "$@" <input
 }
 
 # A command in a pod is repeated until it succeeds, as the page says.
@@ -164,7 +173,7 @@ follow() {
 # A run of the CronJob. The next run is the retry.
 back_up() {
 	# shellcheck disable=SC2046 # these are words
-	wait_for in_container $(localize <job) || { show said; false; }
+	wait_for in_container job $(localize <job) || { show said; false; }
 }
 
 # pod_has_value N: pod N has the value in its own store, and all nodes are healthy.
@@ -179,6 +188,14 @@ follow 'Run commands'
 token=$(cat admin.token)
 check "the cluster accepts a write" \
 	ask_retrying 201 -u "admin:$token" -X PUT -d 1 "http://$host:8081/keys/photos/1"
+revision=$(curl -fs -u "admin:$token" -I "http://$host:8081/keys/photos/1" |
+	sed -n 's/^ETag: "\([0-9]*\)".*/\1/p')
+check "an accident deletes the key" \
+	ask_retrying 204 -u "admin:$token" -X DELETE "http://$host:8081/keys/photos/1"
+check "undo runs in a pod" \
+	eval "$(recipe operate/KUBERNETES.md 'Run commands' console 2 | sed "s/10m/$revision/")"
+check "export runs in a pod" admin aryavarth-1 export --server aryavarth:8080
+has said '"key":"photos/1"'
 follow 'Back up'
 check "the CronJob makes a backup" back_up
 check "the backup has the key" grep -rq photos/1 backup/1
