@@ -353,13 +353,10 @@ static enum ary_status receive_segments(struct copy *copy)
 enum ary_status ary_cluster_open_logs(struct ary_cluster *cluster, struct ary_dir **logs_out,
 				      struct ary_file **lock_out, struct ary_error *err)
 {
-	struct ary_buf path = {0};
+	enum ary_status status = ary_dir_open_child(cluster->options.env, cluster->options.path,
+						    ARY_FILENAME_LOGS, ARY_DIR_CREATE, logs_out,
+						    err);
 
-	if (!ary_buf_printf(&path, "%s/%s%c", cluster->options.path, ARY_FILENAME_LOGS, '\0'))
-		return ary_fail(err, ARY_NO_MEMORY, "no memory for a path");
-	enum ary_status status =
-		ary_dir_open(cluster->options.env, (const char *)path.data, true, logs_out, err);
-	ary_buf_release(&path);
 	return status == ARY_OK && lock_out != NULL
 		       ? ary_dir_lock(cluster->root, ARY_FILENAME_LOCK, *logs_out, lock_out, err)
 		       : status;

@@ -45,6 +45,14 @@ enum ary_status ary_dir_open(struct ary_env *env, const char *path, bool create,
 	return ary_disk_calls_leave(env->ops->dir_open(env, path, create, out, err));
 }
 
+enum ary_status ary_dir_open_child(struct ary_env *env, const char *path, const char *name,
+				   unsigned flags, struct ary_dir **out, struct ary_error *err)
+{
+	check_name(name);
+	ary_disk_calls_enter("open");
+	return ary_disk_calls_leave(env->ops->dir_open_child(env, path, name, flags, out, err));
+}
+
 void ary_dir_close(struct ary_dir *dir)
 {
 	if (dir != NULL)

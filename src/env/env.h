@@ -8,6 +8,8 @@
  * A directory handle stands for the store's directory or for its folder of segments. All names are
  * relative to the handle and have no slash.
  *
+ * What root creates in a directory of another user belongs to that user (posix_owner.c).
+ *
  * A function that fails fills `err` (may be NULL) with a text that names the file. Statuses follow
  * ary_fail_errno. Calls that a signal interrupts (EINTR) are retried here. If that happens too
  * often to be chance, the operation fails with IO. An fsync is never retried.
@@ -41,6 +43,14 @@ enum ary_open_mode {
 	ARY_OPEN_CREATE_NEW,
 };
 
+/* The flags of ary_dir_open_child. */
+enum {
+	ARY_DIR_CREATE = 1,
+	/* The parent and the subfolder may be symbolic links. In a parent of another user, root
+	 * follows only its own links, and those to a directory of that user. */
+	ARY_DIR_FOLLOW = 2,
+};
+
 /* Called once per name of a listing. Returning false ends the listing early. */
 typedef bool (*ary_name_visit)(void *context, const char *name);
 
@@ -48,6 +58,9 @@ typedef bool (*ary_name_visit)(void *context, const char *name);
 struct ary_env_ops {
 	enum ary_status (*dir_open)(struct ary_env *env, const char *path, bool create,
 				    struct ary_dir **out, struct ary_error *err);
+	enum ary_status (*dir_open_child)(struct ary_env *env, const char *path, const char *name,
+					  unsigned flags, struct ary_dir **out,
+					  struct ary_error *err);
 	void (*dir_close)(struct ary_dir *dir);
 	enum ary_status (*dir_list)(struct ary_dir *dir, ary_name_visit visit, void *context,
 				    struct ary_error *err);
@@ -110,6 +123,17 @@ struct ary_env *ary_env_posix(void);
  * in its parent. If the directory exists already, its parent is fsynced too, where possible. */
 ARY_MUST_CHECK enum ary_status ary_dir_open(struct ary_env *env, const char *path, bool create,
 					    struct ary_dir **out, struct ary_error *err);
+
+/* As ary_dir_open, for the subfolder NAME of the directory PATH. Use it for every folder whose name
+ * the program chooses: the subfolder is created for the owner of PATH, who cannot redirect it. */
+ARY_MUST_CHECK enum ary_status ary_dir_open_child(struct ary_env *env, const char *path,
+						  const char *name, unsigned flags,
+						  struct ary_dir **out, struct ary_error *err);
+
+/* Opens a directory of the POSIX env that is not the program's own, such as TMPDIR. PATH may be a
+ * symbolic link. New files belong to this process, whoever owns the directory. Returns owned. */
+ARY_MUST_CHECK enum ary_status ary_dir_open_shared(const char *path, struct ary_dir **out,
+						   struct ary_error *err);
 
 /* Takes DIR (may be NULL). */
 void ary_dir_close(struct ary_dir *dir);

@@ -34,7 +34,7 @@ static struct posix_file *file_of(struct ary_file *file)
 	return (struct posix_file *)file;
 }
 
-static char *join(const char *path, const char *name)
+char *ary_posix_join(const char *path, const char *name)
 {
 	size_t size = strlen(path) + strlen(name) + sizeof("/");
 	char *joined = ary_alloc(size);
@@ -43,7 +43,7 @@ static char *join(const char *path, const char *name)
 	return joined;
 }
 
-static int stat_fd(int fd, struct stat *out)
+int ary_posix_stat(int fd, struct stat *out)
 {
 	unsigned tries = 0;
 	int result;
@@ -54,16 +54,17 @@ static int stat_fd(int fd, struct stat *out)
 	return result;
 }
 
-static enum ary_status check_regular(int fd, const struct posix_dir *dir, const char *name,
-				     struct ary_error *err)
+static enum ary_status check_opened(int fd, const struct posix_dir *dir, const char *name,
+				    int flags, struct ary_error *err)
 {
 	struct stat status;
 
-	if (stat_fd(fd, &status) != 0)
+	if (ary_posix_stat(fd, &status) != 0)
 		return ary_fail_errno(err, errno, "cannot stat %s/%s", dir->path, name);
 	if (!S_ISREG(status.st_mode))
 		return ary_fail(err, ARY_IO, "%s/%s is not a regular file", dir->path, name);
-	return ARY_OK;
+	/* A file that was just created is no link, whoever owns it. */
+	return flags & O_EXCL ? ARY_OK : ary_posix_owner_check(dir, name, flags, &status, err);
 }
 
 static int try_open(int at, const char *name, int flags)
@@ -95,19 +96,30 @@ static int open_at(int at, const char *name, int flags)
 	return try_open(at, name, flags);
 }
 
+/* As open_at, but leaves the creation of a file to ary_posix_create. */
+static int open_or_create(const struct posix_dir *dir, const char *name, int flags)
+{
+	if (!(flags & O_CREAT) || !dir->owner.gets_new_files)
+		return open_at(dir->fd, name, flags);
+	int fd = ary_posix_create(dir, name, flags);
+	if (fd >= 0 || errno != EEXIST || (flags & O_EXCL))
+		return fd;
+	return open_at(dir->fd, name, flags & ~O_CREAT);
+}
+
 enum ary_status ary_posix_open(struct posix_dir *dir, const char *name, int flags,
 			       struct posix_file **out, struct ary_error *err)
 {
 	struct posix_file *file;
 	enum ary_status status;
-	int fd = open_at(dir->fd, name, flags | O_CLOEXEC | O_NOFOLLOW | O_NOCTTY);
+	int fd = open_or_create(dir, name, flags | O_CLOEXEC | O_NOFOLLOW | O_NOCTTY);
 
 	if (fd < 0 && errno == ELOOP)
 		return ary_fail(err, ARY_IO, "%s/%s is a symbolic link, which is not followed",
 				dir->path, name);
 	if (fd < 0)
 		return ary_fail_errno(err, errno, "cannot open %s/%s", dir->path, name);
-	status = check_regular(fd, dir, name, err);
+	status = check_opened(fd, dir, name, flags, err);
 	if (status != ARY_OK) {
 		(void)close(fd);
 		/* Removes the file just created: a retry with O_EXCL would fail otherwise. */
@@ -118,7 +130,7 @@ enum ary_status ary_posix_open(struct posix_dir *dir, const char *name, int flag
 	file = ARY_NEW(struct posix_file);
 	file->file.env = dir->dir.env;
 	file->fd = fd;
-	file->path = join(dir->path, name);
+	file->path = ary_posix_join(dir->path, name);
 	*out = file;
 	return ARY_OK;
 }
@@ -169,7 +181,7 @@ static enum ary_status file_size(struct ary_file *file, uint64_t *out, struct ar
 	struct posix_file *self = file_of(file);
 	struct stat status;
 
-	if (stat_fd(self->fd, &status) != 0)
+	if (ary_posix_stat(self->fd, &status) != 0)
 		return ary_fail_errno(err, errno, "cannot stat %s", self->path);
 	*out = (uint64_t)status.st_size;
 	return ARY_OK;
@@ -365,6 +377,7 @@ struct ary_env *ary_env_posix(void)
 {
 	static const struct ary_env_ops ops = {
 		.dir_open = ary_posix_dir_open,
+		.dir_open_child = ary_posix_dir_open_child,
 		.dir_close = ary_posix_dir_close,
 		.dir_list = ary_posix_dir_list,
 		.dir_sync = ary_posix_dir_sync,

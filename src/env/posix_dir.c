@@ -79,13 +79,14 @@ static enum ary_status sync_open(int fd, const char *path, struct ary_error *err
 	return ary_fail_errno(err, os_errno, "cannot sync directory %s", path);
 }
 
-/* Opens and fsyncs the directory PATH. Returns OK if the file system cannot sync directories
- * (UNSUPPORTED). The caller still learns that later, when it syncs the directory that it has
- * opened. */
-static enum ary_status sync_directory(const char *path, struct ary_error *err)
+/* Opens and fsyncs the directory NAME in AT, which errors call PATH. Returns OK if the file system
+ * cannot sync directories (UNSUPPORTED). The caller still learns that later, when it syncs the
+ * directory that it has opened. */
+static enum ary_status sync_directory(int at, const char *name, const char *path,
+				      struct ary_error *err)
 {
 	enum ary_status status;
-	int fd = ary_posix_open_directory(AT_FDCWD, path, 0);
+	int fd = ary_posix_open_directory(at, name, 0);
 
 	if (fd < 0)
 		return ary_fail_errno(err, errno, "cannot open directory %s", path);
@@ -94,21 +95,20 @@ static enum ary_status sync_directory(const char *path, struct ary_error *err)
 	return status == ARY_UNSUPPORTED ? ARY_OK : status;
 }
 
-/* Creates directory PATH, unless the name exists already, and makes it durable. */
-static enum ary_status create_directory(const char *path, struct ary_error *err)
+/* Creates the directory NAME in AT, unless the name exists already, and makes it durable. PATH is
+ * its whole path. */
+static enum ary_status create_directory(const struct posix_dir *at, const char *name,
+					const char *path, struct ary_error *err)
 {
 	enum ary_status status;
-	unsigned tries = 0;
 	char *parent;
-	int result;
+	int result = ary_posix_create(at, name, O_DIRECTORY);
 
-	do {
-		result = mkdir(path, 0700);
-	} while (result != 0 && ary_posix_retry(&tries));
 	if (result != 0 && errno != EEXIST)
 		return ary_fail_errno(err, errno, "cannot create directory %s", path);
 	parent = parent_of(path);
-	status = sync_directory(parent, result == 0 ? err : NULL);
+	status = sync_directory(at->fd, at->fd == AT_FDCWD ? parent : ".", parent,
+				result == 0 ? err : NULL);
 	free(parent);
 	/* If the directory already existed, ignore a failed sync of its parent: most likely the
 	 * directory is old, and the parent belongs to another user. The sync was still worth
@@ -118,54 +118,86 @@ static enum ary_status create_directory(const char *path, struct ary_error *err)
 	/* If the sync failed, remove the new directory. Otherwise the next start would rely on a
 	 * directory that may not be durable. */
 	if (status != ARY_OK)
-		(void)rmdir(path);
+		(void)unlinkat(at->fd, name, AT_REMOVEDIR);
 	return status;
 }
 
-static enum ary_status open_failed(const char *path, int os_errno, struct ary_error *err)
+static enum ary_status open_failed(int at, const char *name, const char *path,
+				   struct ary_error *err)
 {
+	const int os_errno = errno;
 	struct stat status;
 
-	if ((os_errno == ENOTDIR || os_errno == ELOOP) && lstat(path, &status) == 0 &&
-	    S_ISLNK(status.st_mode))
+	if ((os_errno == ENOTDIR || os_errno == ELOOP) &&
+	    fstatat(at, name, &status, AT_SYMLINK_NOFOLLOW) == 0 && S_ISLNK(status.st_mode))
 		return ary_fail(err, ARY_IO, "%s is a symbolic link, which is not followed", path);
 	return ary_fail_errno(err, os_errno, "cannot open directory %s", path);
 }
 
-/* As ary_dir_open, for a PATH without trailing slashes. *FD_OUT is the directory's descriptor. */
-static enum ary_status open_path(const char *path, bool create, int *fd_out, struct ary_error *err)
+/* Opens the directory NAME in AT, with FLAGS of ary_dir_open_child. Takes PATH, its whole path. */
+static enum ary_status open_in(const struct posix_dir *at, const char *name, char *path,
+			       unsigned flags, struct ary_dir **out, struct ary_error *err)
 {
-	int fd;
+	struct posix_dir dir = {.dir = at->dir, .fd = -1, .path = path};
+	enum ary_status status = flags & ARY_DIR_CREATE ? create_directory(at, name, path, err)
+							: ARY_OK;
 
-	if (create) {
-		enum ary_status status = create_directory(path, err);
-
-		if (status != ARY_OK)
-			return status;
+	if (status == ARY_OK) {
+		dir.fd = flags & ARY_DIR_FOLLOW
+				 ? ary_posix_follow(at, name)
+				 : ary_posix_open_directory(at->fd, name, O_NOFOLLOW);
+		status = dir.fd >= 0 ? ary_posix_owner_find(&dir, err)
+				     : open_failed(at->fd, name, path, err);
 	}
-	fd = ary_posix_open_directory(AT_FDCWD, path, O_NOFOLLOW);
-	if (fd < 0)
-		return open_failed(path, errno, err);
-	*fd_out = fd;
+	if (status != ARY_OK) {
+		if (dir.fd >= 0)
+			(void)close(dir.fd);
+		free(path);
+		return status;
+	}
+	struct posix_dir *opened = ARY_NEW(struct posix_dir);
+	*opened = dir;
+	*out = &opened->dir;
 	return ARY_OK;
+}
+
+/* Opens PATH, with FLAGS of ary_dir_open_child. */
+static enum ary_status open_path(struct ary_env *env, const char *path, unsigned flags,
+				 struct ary_dir **out, struct ary_error *err)
+{
+	const struct posix_dir current = {.dir.env = env, .fd = AT_FDCWD};
+	char *trimmed = trim_path(path);
+
+	return open_in(&current, trimmed, trimmed, flags, out, err);
 }
 
 enum ary_status ary_posix_dir_open(struct ary_env *env, const char *path, bool create,
 				   struct ary_dir **out, struct ary_error *err)
 {
-	struct posix_dir *dir = ARY_NEW(struct posix_dir);
-	enum ary_status status;
+	return open_path(env, path, create ? ARY_DIR_CREATE : 0, out, err);
+}
 
-	dir->dir.env = env;
-	dir->path = trim_path(path);
-	status = open_path(dir->path, create, &dir->fd, err);
-	if (status != ARY_OK) {
-		free(dir->path);
-		free(dir);
+enum ary_status ary_posix_dir_open_child(struct ary_env *env, const char *path, const char *name,
+					 unsigned flags, struct ary_dir **out,
+					 struct ary_error *err)
+{
+	struct ary_dir *parent = NULL;
+	enum ary_status status = open_path(env, path, flags & ARY_DIR_FOLLOW, &parent, err);
+
+	if (parent == NULL)
 		return status;
-	}
-	*out = &dir->dir;
-	return ARY_OK;
+	status = open_in(dir_of(parent), name, ary_posix_join(path, name), flags, out, err);
+	ary_posix_dir_close(parent);
+	return status;
+}
+
+enum ary_status ary_dir_open_shared(const char *path, struct ary_dir **out, struct ary_error *err)
+{
+	enum ary_status status = open_path(ary_env_posix(), path, ARY_DIR_FOLLOW, out, err);
+
+	if (status == ARY_OK)
+		dir_of(*out)->owner.gets_new_files = false;
+	return status;
 }
 
 void ary_posix_dir_close(struct ary_dir *dir)

@@ -7,16 +7,26 @@
 #define ARY_ENV_POSIX_PRIVATE_H
 
 #include <stdatomic.h>
+#include <sys/stat.h>
 
 #include "env/env.h"
 
 struct posix_map;
+
+/* The owner of a directory (posix_owner.c). All zero unless this process is root's. */
+struct posix_owner {
+	bool is_foreign; /* the owner is not root */
+	bool gets_new_files;
+	uid_t uid;
+	gid_t gid;
+};
 
 /* An open directory; owns its descriptor and its path, which is for error texts only. */
 struct posix_dir {
 	struct ary_dir dir;
 	int fd;
 	char *path;
+	struct posix_owner owner;
 };
 
 /* An open file; owns its descriptor and its path, which is for error texts only. */
@@ -34,6 +44,29 @@ struct posix_file {
  * EINTR in one operation, because so many cannot be chance, and the caller must not wait forever.
  * *TRIES counts the interruptions, and starts at 0. */
 bool ary_posix_retry(unsigned *tries);
+
+/* As fstat(2), but retries after EINTR. */
+int ary_posix_stat(int fd, struct stat *out);
+
+/* Returns PATH/NAME, owned. */
+char *ary_posix_join(const char *path, const char *name);
+
+/* Sets the `owner` of DIR, which has just been opened. */
+ARY_MUST_CHECK enum ary_status ary_posix_owner_find(struct posix_dir *dir, struct ary_error *err);
+
+/* Fails with IO if the owner of DIR could misuse root with the FILE that was opened as NAME, with
+ * FLAGS of open(2). */
+ARY_MUST_CHECK enum ary_status ary_posix_owner_check(const struct posix_dir *dir, const char *name,
+						     int flags, const struct stat *file,
+						     struct ary_error *err);
+
+/* Creates NAME in DIR, for DIR's owner where possible. As mkdirat(2) if FLAGS is O_DIRECTORY, and
+ * otherwise as openat(2) with FLAGS, O_CREAT and O_EXCL. */
+int ary_posix_create(const struct posix_dir *dir, const char *name, int flags);
+
+/* As ary_posix_open_directory, for NAME in DIR, which may be a symbolic link. Fails with ELOOP for
+ * a link that ARY_DIR_FOLLOW excludes. */
+int ary_posix_follow(const struct posix_dir *dir, const char *name);
 
 /* Opens NAME in DIR with FLAGS of open(2), in addition to O_CLOEXEC, O_NOFOLLOW and O_NOCTTY, and
  * checks that it is a regular file. Returns owned. */
@@ -67,6 +100,9 @@ void ary_posix_removal_end(int fd);
 
 enum ary_status ary_posix_dir_open(struct ary_env *env, const char *path, bool create,
 				   struct ary_dir **out, struct ary_error *err);
+enum ary_status ary_posix_dir_open_child(struct ary_env *env, const char *path, const char *name,
+					 unsigned flags, struct ary_dir **out,
+					 struct ary_error *err);
 void ary_posix_dir_close(struct ary_dir *dir);
 enum ary_status ary_posix_dir_list(struct ary_dir *dir, ary_name_visit visit, void *context,
 				   struct ary_error *err);

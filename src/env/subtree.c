@@ -81,6 +81,9 @@ static enum ary_status enter(const struct ary_subtree *tree, struct ary_bytes pa
 		leave(tree, *out);
 		*out = ARY_NEW(struct posix_dir);
 		**out = (struct posix_dir){.dir = *tree->root, .fd = fd, .path = ary_strdup(child)};
+		status = ary_posix_owner_find(*out, err);
+		if (status != ARY_OK)
+			return status;
 	}
 	return ARY_OK;
 }

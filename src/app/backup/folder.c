@@ -397,7 +397,12 @@ static enum ary_status lock(const struct ary_backup_folder_options *options,
 static enum ary_status open_dir(const struct ary_backup_folder_options *options,
 				struct ary_dir **out, struct ary_error *err)
 {
+	const unsigned flags = ARY_DIR_FOLLOW | (options->is_for_writing ? ARY_DIR_CREATE : 0);
 	struct ary_buf inside = {.size = 0};
+
+	if (options->subfolder != NULL)
+		return ary_dir_open_child(options->env, options->path, options->subfolder, flags,
+					  out, err);
 	enum ary_status status =
 		ary_dir_open(options->env, options->path, options->is_for_writing, out, err);
 
@@ -408,10 +413,22 @@ static enum ary_status open_dir(const struct ary_backup_folder_options *options,
 	return status;
 }
 
+/* Returns the folder's path, owned. */
+static char *path_of(const struct ary_backup_folder_options *options)
+{
+	if (options->subfolder == NULL)
+		return ary_strdup(options->path);
+	const size_t size = strlen(options->path) + strlen(options->subfolder) + sizeof("/");
+	char *path = ary_alloc(size);
+
+	snprintf(path, size, "%s/%s", options->path, options->subfolder);
+	return path;
+}
+
 enum ary_status ary_backup_folder_open(const struct ary_backup_folder_options *options,
 				       struct ary_backup_folder *out, struct ary_error *err)
 {
-	struct ary_backup_folder folder = {.path = ary_strdup(options->path),
+	struct ary_backup_folder folder = {.path = path_of(options),
 					   .is_for_writing = options->is_for_writing};
 	struct listing listing = {.options = options, .folder = &folder, .err = err};
 	enum ary_status status = open_dir(options, &folder.dir, err);

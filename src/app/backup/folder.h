@@ -53,6 +53,7 @@ struct ary_backup_folder {
 struct ary_backup_folder_options {
 	struct ary_env *env;
 	const char *path;
+	const char *subfolder; /* the folder is this one in `path`; NULL: `path` itself */
 	/* Creates the folder if it is missing, locks it exclusively, and truncates torn tails. */
 	bool is_for_writing;
 	const char *only; /* read this file alone, whatever its name is; NULL: all backups */

@@ -223,22 +223,20 @@ enum ary_status ary_backup_shard_open(const struct ary_config *config,
 				      const struct ary_backup_shard *shard, bool is_for_writing,
 				      struct ary_backup_folder *out, struct ary_error *err)
 {
-	struct ary_buf path = {.size = 0};
-	bool has_path =
-		ary_buf_printf(&path, "%s/shard-%" PRIu64, config->arguments[0], shard->id) &&
-		(shard->store == shard->id || ary_buf_printf(&path, "-%" PRIu64, shard->store)) &&
-		ary_buf_append_nul(&path);
+	char name[sizeof("shard-18446744073709551615-18446744073709551615")];
 	const struct ary_backup_folder_options options = {
 		.env = ary_env_posix(),
-		.path = (const char *)path.data,
+		.path = config->arguments[0],
+		.subfolder = name,
 		.is_for_writing = is_for_writing,
 		.wait_ms = config->timeout_ms,
 	};
-	enum ary_status status = has_path ? ary_backup_folder_open(&options, out, err)
-					  : ary_fail(err, ARY_NO_MEMORY, "no memory for a path");
 
-	ary_buf_release(&path);
-	return status;
+	if (shard->store == shard->id)
+		snprintf(name, sizeof(name), "shard-%" PRIu64, shard->id);
+	else
+		snprintf(name, sizeof(name), "shard-%" PRIu64 "-%" PRIu64, shard->id, shard->store);
+	return ary_backup_folder_open(&options, out, err);
 }
 
 bool ary_backup_shard_owns_keys(const struct ary_backup_shard *shard)

@@ -47,10 +47,9 @@ static enum ary_status open_file(bool is_named, struct ary_temp_file *out, struc
 	struct ary_dir *dir = NULL;
 	enum ary_status status;
 
-	/* Without the dot, ary_dir_open would refuse a symbolic link. */
 	if (!write_path(".", &path))
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for a temporary file");
-	status = ary_dir_open(ary_env_posix(), (const char *)path.data, false, &dir, err);
+	status = ary_dir_open_shared((const char *)path.data, &dir, err);
 	if (status == ARY_OK)
 		status = create(&temp, dir, is_named, err);
 	if (status == ARY_OK && is_named)

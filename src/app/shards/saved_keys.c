@@ -24,11 +24,9 @@ enum ary_status ary_saved_keys_open(const char *path, struct ary_saved_keys *out
 	*out = (struct ary_saved_keys){.name = slash != NULL ? slash + 1 : path};
 	if (*out->name == '\0')
 		return ary_fail(err, ARY_INVALID, "--save needs a file, not a folder");
-	/* With the dot, the folder may be a symbolic link. */
 	if (!ary_buf_printf(&folder, "%.*s.%c", (int)(out->name - path), path, '\0'))
 		return lack_memory(err);
-	enum ary_status status =
-		ary_dir_open(ary_env_posix(), (const char *)folder.data, false, &out->dir, err);
+	enum ary_status status = ary_dir_open_shared((const char *)folder.data, &out->dir, err);
 
 	ary_buf_release(&folder);
 	if (status != ARY_OK)

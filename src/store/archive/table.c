@@ -17,12 +17,8 @@ enum { SEAL_BYTES_MAX = 1024 + 2 * ARY_HORIZONS_FIELD_BYTES_MAX };
 enum ary_status ary_archive_dir_open(struct ary_env *env, const char *path, bool create,
 				     struct ary_dir **out, struct ary_error *err)
 {
-	struct ary_buf folder = {0};
-	if (!ary_buf_printf(&folder, "%s/%s%c", path, ARY_FILENAME_HISTORY, '\0'))
-		return ary_fail(err, ARY_NO_MEMORY, "no memory to open %s", path);
-	enum ary_status status = ary_dir_open(env, (const char *)folder.data, create, out, err);
-	ary_buf_release(&folder);
-	return status;
+	return ary_dir_open_child(env, path, ARY_FILENAME_HISTORY, create ? ARY_DIR_CREATE : 0, out,
+				  err);
 }
 
 static enum ary_status open_dir_locked(struct ary_store *store) ARY_REQUIRES(&store->archive->lock)

@@ -123,18 +123,14 @@ static enum ary_status lock_dirs(struct ary_store *store, struct ary_error *err)
 enum ary_status ary_store_open_dirs(struct ary_store *store, struct ary_error *err)
 {
 	const struct ary_store_options *options = &store->options;
-	struct ary_buf path = {0};
-	if (!ary_buf_printf(&path, "%s/%s%c", options->path, ARY_FILENAME_LOGS, '\0'))
-		return ary_fail(err, ARY_NO_MEMORY, "no memory to open %s", options->path);
-	const char *logs_path = (const char *)path.data;
 	enum ary_status status =
 		ary_dir_open(options->env, options->path, options->create, &store->root, err);
 	/* Open the folder of the segments before locking. A directory without that folder is not a
 	 * store, and must not get a lock file. */
 	if (status == ARY_OK)
-		status = ary_dir_open(options->env, logs_path, options->create, &store->dir, err);
+		status = ary_dir_open_child(options->env, options->path, ARY_FILENAME_LOGS,
+					    options->create ? ARY_DIR_CREATE : 0, &store->dir, err);
 	if (status == ARY_OK)
 		status = lock_dirs(store, err);
-	ary_buf_release(&path);
 	return status;
 }

@@ -78,22 +78,30 @@ static enum ary_status answer(enum sim_verdict verdict, const char *name, struct
 			      name != NULL ? name : "logs");
 }
 
-static enum ary_status dir_open(struct ary_env *env, const char *path, bool create,
-				struct ary_dir **out, struct ary_error *err)
+static enum ary_status dir_open_child(struct ary_env *env, const char *path, const char *name,
+				      unsigned flags, struct ary_dir **out, struct ary_error *err)
 {
-	const char *name = strrchr(path, '/');
-
-	(void)create;
+	(void)path;
+	(void)flags;
 	(void)err;
 	struct sim_dir *dir = ARY_NEW(struct sim_dir);
 	dir->dir.env = env;
 	dir->folder = SIM_OUTER;
-	if (name != NULL && strcmp(name, "/logs") == 0)
+	if (strcmp(name, "logs") == 0)
 		dir->folder = "";
-	else if (name != NULL && strcmp(name, "/history") == 0)
+	else if (strcmp(name, "history") == 0)
 		dir->folder = SIM_ARCHIVE;
 	*out = &dir->dir;
 	return ARY_OK;
+}
+
+static enum ary_status dir_open(struct ary_env *env, const char *path, bool create,
+				struct ary_dir **out, struct ary_error *err)
+{
+	const char *slash = strrchr(path, '/');
+
+	(void)create;
+	return dir_open_child(env, path, slash != NULL ? slash + 1 : "", 0, out, err);
 }
 
 static void dir_close(struct ary_dir *dir)
@@ -460,6 +468,7 @@ static enum ary_status fill_random(struct ary_env *env, void *data, size_t size,
 
 static const struct ary_env_ops sim_ops = {
 	.dir_open = dir_open,
+	.dir_open_child = dir_open_child,
 	.dir_close = dir_close,
 	.dir_list = dir_list,
 	.dir_sync = dir_sync,

@@ -131,6 +131,15 @@ static enum ary_status fail(const struct fault *fault, const char *name, struct 
 		return fails && passed == ARY_OK ? fail(&due, name, err) : passed; \
 	} while (0)
 
+static struct ary_dir *wrap_dir(struct ary_env *env, struct ary_dir *inner)
+{
+	struct fault_dir *dir = ARY_NEW(struct fault_dir);
+
+	dir->dir.env = env;
+	dir->inner = inner;
+	return &dir->dir;
+}
+
 static enum ary_status dir_open(struct ary_env *env, const char *path, bool create,
 				struct ary_dir **out, struct ary_error *err)
 {
@@ -141,13 +150,24 @@ static enum ary_status dir_open(struct ary_env *env, const char *path, bool crea
 	if (is_due(self, FAULT_DIR_OPEN, path, &due))
 		return fail(&due, path, err);
 	enum ary_status status = ary_dir_open(self->inner, path, create, &inner, err);
-	if (status != ARY_OK)
-		return status;
-	struct fault_dir *dir = ARY_NEW(struct fault_dir);
-	dir->dir.env = env;
-	dir->inner = inner;
-	*out = &dir->dir;
-	return ARY_OK;
+	if (status == ARY_OK)
+		*out = wrap_dir(env, inner);
+	return status;
+}
+
+static enum ary_status dir_open_child(struct ary_env *env, const char *path, const char *name,
+				      unsigned flags, struct ary_dir **out, struct ary_error *err)
+{
+	struct fault_env *self = env_of(env);
+	struct ary_dir *inner;
+	struct fault due;
+
+	if (is_due(self, FAULT_DIR_OPEN_CHILD, name, &due))
+		return fail(&due, name, err);
+	enum ary_status status = ary_dir_open_child(self->inner, path, name, flags, &inner, err);
+	if (status == ARY_OK)
+		*out = wrap_dir(env, inner);
+	return status;
 }
 
 static void dir_close(struct ary_dir *dir)
@@ -384,6 +404,7 @@ static enum ary_status random_bytes(struct ary_env *env, void *data, size_t size
 
 static const struct ary_env_ops fault_ops = {
 	.dir_open = dir_open,
+	.dir_open_child = dir_open_child,
 	.dir_close = dir_close,
 	.dir_list = dir_list,
 	.dir_sync = dir_sync,

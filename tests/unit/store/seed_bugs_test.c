@@ -295,6 +295,7 @@ TEST(a12_unreadable_directory_fails_the_open)
 	store_test_close(&store);
 	uint64_t sum = store_sum(store.path);
 	expect_open_fails(FAULT_DIR_OPEN, NULL);
+	expect_open_fails(FAULT_DIR_OPEN_CHILD, NULL);
 	expect_open_fails(FAULT_DIR_LIST, NULL);
 	expect_open_fails(FAULT_FILE_OPEN, "0.log");
 	expect_open_fails(FAULT_FILE_READ, "0.log");

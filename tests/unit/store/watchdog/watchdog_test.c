@@ -217,7 +217,7 @@ TEST(stats_do_not_block_on_a_hung_archive_directory)
 {
 	struct ary_thread thread;
 
-	open_to_hang(FAULT_DIR_OPEN);
+	open_to_hang(FAULT_DIR_OPEN_CHILD);
 	assert_int_equal(ary_thread_start(&thread, "test", create_archive, test.store, NULL),
 			 ARY_OK);
 	hold_await(&hold);
