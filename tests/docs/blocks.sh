@@ -114,6 +114,8 @@ for file in "$top"/README.md "$top"/docs/{,*/}*.md "$top"/examples/{,*/}README.m
 	page=${file#"$top/"}
 	# It starts its own servers, in tests/jobs/tutorial.sh.
 	[ "$page" != docs/TUTORIAL.md ] || continue
+	# It needs systemd, which tests/jobs/on-a-server starts.
+	[ "$page" != docs/operate/SERVER.md ] || continue
 	[ "$page" = "${only_page:-$page}" ] || continue
 	[ "$page" = "${only_page:-README.md}" ] || is_sampled || continue
 	[ "$page" != docs/operate/CLUSTER.md ] || has_cluster_support || continue

@@ -69,7 +69,7 @@ commands_of() {
 is_unfinished() {
 	case $1 in
 	*\\) return 0 ;;
-	*"<<'END'"*)
+	*"<<'END'"* | *'<<END'*)
 		[ "$(printf '%s\n' "$1" | tail -n 1)" != END ]
 		return
 		;;
