@@ -68,6 +68,7 @@ AC_SUBST([tests_state])
 # ARY_CFLAGS and ARY_LDFLAGS are ours; CFLAGS and LDFLAGS stay the user's.
 ARY_CFLAGS=
 ARY_LDFLAGS=
+ARY_C23
 ARY_ADD_CFLAGS([-pthread])
 ARY_ADD_LDFLAGS([-pthread])
 ARY_WARNINGS

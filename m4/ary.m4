@@ -34,6 +34,14 @@ AC_DEFUN([ARY_ADD_LDFLAGS],
 	LDFLAGS=$ary_save_ldflags
 done])
 
+# The sources are C23. Debian 12's compilers know that standard only by its draft name.
+AC_DEFUN([ARY_C23],
+[ary_flags_before=$ARY_CFLAGS
+ARY_ADD_CFLAGS([-std=gnu23])
+AS_IF([test "$ARY_CFLAGS" = "$ary_flags_before"], [ARY_ADD_CFLAGS([-std=gnu2x])])
+AS_IF([test "$ARY_CFLAGS" = "$ary_flags_before"],
+	[AC_MSG_ERROR([$CC does not compile C23: use GCC 16])])])
+
 AC_DEFUN([ARY_WARNINGS],
 [ARY_ADD_CFLAGS([-Wall -Wextra -Wconversion -Wshadow])
 ARY_ADD_CFLAGS([-Wstrict-prototypes -Wmissing-prototypes -Wthread-safety])])
