@@ -26,7 +26,7 @@
 #include "lib/test.h"
 #include "lib/tmpdir.h"
 
-enum { USER = 4711, GROUP_ID = 4712 };
+enum { USER = 4711, GROUP_ID = 4712, NOT_RESTRICTED = 77 };
 
 static struct tmpdir tmpdir;
 
@@ -112,15 +112,19 @@ static void assert_created_for(uid_t uid)
 	assert_true(unlink("d/file") == 0 && rmdir("d/folder") == 0);
 }
 
-/* Creates the file and the folder in a child process, after RESTRICT(ARGUMENT). */
+/* Creates the file and the folder in a child process, after RESTRICT_PROCESS(ARGUMENT). */
 static void create_restricted(bool (*restrict_process)(unsigned), unsigned argument)
 {
 	int status;
 	pid_t child = fork();
 
+	if (child == 0 && !restrict_process(argument))
+		_exit(NOT_RESTRICTED);
 	if (child == 0)
-		_exit(restrict_process(argument) && creates_file_and_folder() ? 0 : 1);
+		_exit(creates_file_and_folder() ? 0 : 1);
 	assert_int_equal(waitpid(child, &status, 0), child);
+	if (WIFEXITED(status) && WEXITSTATUS(status) == NOT_RESTRICTED)
+		test_skip_case("this system cannot restrict a process, as under an emulator");
 	assert_int_equal(status, 0);
 }
 
