@@ -257,8 +257,8 @@ static const struct ary_command commands[] = {
 	    "--changes'.\n"
 	    "A call that is killed damages no backup, and neither does a second call at the "
 	    "same time. The command fails and keeps all files if the server has another store, "
-	    "or if the token may read only some keys. After a restore into a new store, use a "
-	    "new FOLDER.\n"
+	    "or if the token may read only some keys. After 'restore --continue', the backups "
+	    "go on in the same FOLDER.\n"
 	    "Of a store with shards, it backs up each shard into a subfolder, and last writes a "
 	    "manifest, which names states that together have each key once. A FOLDER that "
 	    "already has the backups of one shard stays that shard's folder.",
@@ -270,7 +270,7 @@ static const struct ary_command commands[] = {
 	{ .name = "restore", .bit = ARY_FOR_RESTORE, .arguments = "FOLDER [[OLD=]URLS...]",
 	  .run = ary_cmd_restore, .arguments_min = 1, .arguments_max = SIZE_MAX,
 	  .group = ARY_GROUP_DATA,
-	  .usage = "FOLDER [--at WHEN] [--merge]\n"
+	  .usage = "FOLDER [--continue] [--at WHEN] [--merge]\n"
 		   "FOLDER [OLD=]URLS...\n",
 	  .help = "restore the newest backup in FOLDER",
 	  .more = "FOLDER may also be one backup file, but not a pipe. Verifies the checksum of "
@@ -278,6 +278,9 @@ static const struct ary_command commands[] = {
 	    "Refuses a store that has keys, unless --merge is given. A merge stops if it would "
 	    "hide keys that other shards own, unless --force is given. Prints a summary, with "
 	    "one name and its number per line.\n"
+	    "With --continue, the restored store takes FOLDER over, and gets its first backup "
+	    "there. The old store's backups rotate with the new ones, but those with later "
+	    "writes stay, and are named. Without --continue, nothing in FOLDER changes.\n"
 	    "An empty store serves no keys until its restore has finished. If the command is "
 	    "interrupted, run it again.\n"
 	    "To restore shards, give the addresses URLS of an empty store for each lost shard, "
@@ -285,7 +288,7 @@ static const struct ary_command commands[] = {
 	    "URLS has an old address. The command names the shards that are missing, ends with "
 	    "a repair of the routes, and can be repeated. It needs the permission admin.",
 	  .examples = "aryavarth restore /srv/backups a:8080 b:8080=c1:8080,c2:8080,c3:8080\n"
-		      "aryavarth restore --server 127.0.0.1:8080 /srv/backups\n"
+		      "aryavarth restore --continue --server 127.0.0.1:8080 /srv/backups\n"
 		      "aryavarth restore --dir /srv/store --at 2h /srv/backups\n",
 	  .if_missing = "Give the folder of 'aryavarth backup': aryavarth restore FOLDER",
 	  .on_ok = "the backup is restored",

@@ -10,11 +10,28 @@
 #include <string.h>
 
 #include "app/backup/backup_shards.h"
+#include "app/backup/note.h"
 #include "app/backup/restore_point.h"
 #include "app/backup/save.h"
 #include "app/client/local.h"
 #include "app/options/console.h"
 #include "env/input.h"
+
+/* Says that the store is not the folder's, or is behind its backups, and what to do. */
+static enum ary_exit report_conflict(const struct ary_backup_save *backup)
+{
+	const struct ary_backup_folder *folder = &backup->folder;
+
+	if (folder->note.store != 0 && folder->note.store == backup->store)
+		ary_warn("'aryavarth restore --continue' has given %s to store %" PRIu64,
+			 folder->path, backup->store);
+	return ary_complain(
+		ARY_EXIT_STORE,
+		"%s; all backups were kept. If keys are lost, get them back with "
+		"'aryavarth restore --continue'. To back up this store as it is, as after "
+		"a restore without --continue, rename %s or use a new folder",
+		backup->err.text, folder->path);
+}
 
 /* Prints the outcome. Only a terminal hears of a success, because cron mails all output. */
 static enum ary_exit report(const struct ary_backup_save *backup, enum ary_status status)
@@ -31,10 +48,7 @@ static enum ary_exit report(const struct ary_backup_save *backup, enum ary_statu
 				    "or the removal of old backups has failed",
 				    text);
 	if (status == ARY_CONFLICT)
-		return ary_complain(ARY_EXIT_STORE,
-				    "%s; all backups were kept. If keys are lost, restore them. To "
-				    "back up this store as it is, use a new folder",
-				    text);
+		return report_conflict(backup);
 	return ary_complain(ARY_EXIT_STORE, "%s; the backup failed, and all earlier ones were kept",
 			    text);
 }
@@ -71,9 +85,16 @@ static enum ary_exit save_any(struct ary_backup_save *backup)
 {
 	const struct ary_config *config = backup->source.config;
 	struct ary_backup_manifest last = {.count = 0};
-	enum ary_status status = ary_backup_manifest_read(backup->folder.dir, &last, &backup->err);
+	enum ary_status status = ary_backup_note_read(&backup->folder, &backup->err);
 	enum ary_exit code;
 
+	if (status == ARY_CORRUPT)
+		ary_warn("%s, so the backups from before the last restore may never be removed; "
+			 "remove that file, and those backups when you no longer need them",
+			 backup->err.text);
+	else if (status != ARY_OK)
+		return report(backup, status);
+	status = ary_backup_manifest_read(backup->folder.dir, &last, &backup->err);
 	if (status == ARY_NOT_FOUND) {
 		code = ary_local_open(config, ARY_LOCAL_READ, &backup->source.store);
 		return code == ARY_EXIT_OK

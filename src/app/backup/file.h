@@ -48,6 +48,9 @@ struct ary_backup_file {
 	bool is_loaded;	    /* `size` and `last` are set */
 	uint64_t size;	    /* without the rest of an interrupted append */
 	struct ary_backup_state last; /* at the end of the file; none if the end is damaged */
+	/* From the folder's note (note.h). */
+	uint64_t heir; /* the ID of the store that has taken the file over; 0: none */
+	bool stays;    /* the file may have writes that `heir` lacks */
 };
 
 /* Verifies LINE. If it is a Mark or a Reset, decodes it into OUT; otherwise the `op` of OUT is

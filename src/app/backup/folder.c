@@ -44,11 +44,6 @@ static bool has_form(const char *text, const char *form)
 	return take_form(&text, form) && ary_gzip_file_stem(text).size == 0;
 }
 
-static bool has_gzip_suffix(const char *name)
-{
-	return ary_gzip_file_stem(name).size < strlen(name);
-}
-
 /* Takes a number above 0 from the front of *TEXT. It may have leading zeros. */
 static bool take_number(const char **text, uint64_t *out)
 {
@@ -191,7 +186,7 @@ static enum ary_status end_append(struct ary_dir *dir, const struct ary_backup_f
 	if (status == ARY_OK)
 		status = ary_file_sync(handle, err);
 	(void)ary_file_close(handle, NULL);
-	if (status == ARY_OK && !has_gzip_suffix(intent_name) &&
+	if (status == ARY_OK && !ary_gzip_file_has_suffix(intent_name) &&
 	    !ary_backup_file_has_gzip(dir, file))
 		status = ary_dir_unlink_if_there(dir, intent_name, err);
 	return status == ARY_OK ? ary_dir_sync_if_able(dir, err) : status;
@@ -274,7 +269,7 @@ static bool add_file(void *context, const char *name)
 		folder->capacity = capacity;
 	}
 	snprintf(file.name, sizeof(file.name), "%s", name);
-	file.is_compressed = has_gzip_suffix(name);
+	file.is_compressed = ary_gzip_file_has_suffix(name);
 	folder->files[folder->count++] = file;
 	return true;
 }
@@ -366,12 +361,12 @@ static bool recover(void *context, const char *name)
 	return listing->status == ARY_OK;
 }
 
-static enum ary_status try_lock(struct ary_backup_folder *folder, bool is_for_writing,
+static enum ary_status try_lock(struct ary_backup_folder *folder, bool is_exclusive,
 				struct ary_error *err)
 {
 	struct ary_dir *dir = folder->dir;
 
-	if (is_for_writing)
+	if (is_exclusive)
 		return ary_dir_lock(dir, LOCK_NAME, dir, &folder->lock, err);
 	/* A copy of the folder may lack the lock file, or be on a file system without locks. */
 	return ary_dir_lock_shared(dir, LOCK_NAME, dir, &folder->lock, err) == ARY_LOCKED
@@ -383,9 +378,10 @@ static enum ary_status lock(const struct ary_backup_folder_options *options,
 			    struct ary_backup_folder *folder, struct ary_error *err)
 {
 	uint64_t end_ms = ary_monotonic_ms(options->env) + options->wait_ms;
+	bool is_exclusive = options->is_for_writing || options->lock == ARY_BACKUP_LOCK_EXCLUSIVE;
 	enum ary_status status;
 
-	while ((status = try_lock(folder, options->is_for_writing, err)) == ARY_LOCKED) {
+	while ((status = try_lock(folder, is_exclusive, err)) == ARY_LOCKED) {
 		if (ary_monotonic_ms(options->env) >= end_ms)
 			return ary_error_wrap(err, status, "another backup or restore is running");
 		ary_thread_sleep(LOCK_POLL_MS);
@@ -433,7 +429,7 @@ enum ary_status ary_backup_folder_open(const struct ary_backup_folder_options *o
 	struct listing listing = {.options = options, .folder = &folder, .err = err};
 	enum ary_status status = open_dir(options, &folder.dir, err);
 
-	if (status == ARY_OK)
+	if (status == ARY_OK && options->lock != ARY_BACKUP_LOCK_HELD)
 		status = lock(options, &folder, err);
 	if (status == ARY_OK)
 		status = ary_dir_list(folder.dir, add_file, &listing, err);
@@ -473,9 +469,8 @@ bool ary_backup_folder_is_of_shard(const struct ary_backup_folder *folder)
 
 /* ---- Writing ---- */
 
-/* Returns the ID of the series in FOLDER; 0: no backup states one. Plain files come first, because
- * released versions began a new series beside compressed files. */
-static uint64_t find_series(const struct ary_backup_folder *folder)
+/* Plain files come first, because released versions began a new series beside compressed files. */
+uint64_t ary_backup_folder_series(const struct ary_backup_folder *folder)
 {
 	uint64_t series = 0;
 
@@ -490,6 +485,15 @@ static uint64_t find_series(const struct ary_backup_folder *folder)
 			series = file->last.series;
 	}
 	return series;
+}
+
+uint64_t ary_backup_folder_last_number(const struct ary_backup_folder *folder)
+{
+	uint64_t number = folder->note.is_pending ? folder->note.after : 0;
+
+	for (size_t i = 0; i < folder->count; i++)
+		number = ary_max_u64(number, folder->files[i].number);
+	return number;
 }
 
 /* Only the first backup draws an ID. A later draw could give one series two IDs in a copy of the
@@ -508,12 +512,10 @@ enum ary_status ary_backup_folder_add(struct ary_backup_folder *folder, struct a
 				      uint64_t store, bool is_extra, struct ary_error *err)
 {
 	char date[ARY_DATE_RFC3339_BYTES];
-	struct ary_feed_position start = {.series = find_series(folder)};
+	struct ary_feed_position start = {.series = ary_backup_folder_series(folder)};
 	struct ary_backup_state state;
-	uint64_t number = 0;
+	uint64_t number = ary_backup_folder_last_number(folder);
 
-	for (size_t i = 0; i < folder->count; i++)
-		number = ary_max_u64(number, folder->files[i].number);
 	ary_date_format_rfc3339(ary_min_u64(ary_wall_ms(folder->dir->env), ARY_DATE_MS_MAX), date);
 	snprintf(folder->added, sizeof(folder->added),
 		 NAME_START "%06" PRIu64 "-%.13s%.2s%.2sZ-%" PRIu64 "%s" NAME_END, number + 1, date,
@@ -565,7 +567,7 @@ enum ary_status ary_backup_folder_append(struct ary_backup_folder *folder,
 					 struct ary_error *err)
 {
 	char intent_name[INTENT_NAME_BYTES];
-	const struct ary_feed_position start = {.series = find_series(folder),
+	const struct ary_feed_position start = {.series = ary_backup_folder_series(folder),
 						.offset = file->size};
 	struct ary_backup_state state;
 	struct ary_file *handle;

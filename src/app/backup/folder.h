@@ -9,7 +9,9 @@
  *   NAME.append-OFFSET              an intent record, empty: an append to NAME has begun at OFFSET,
  *                                   so NAME may have a torn tail. Any other torn tail is damage.
  *   .incoming                       the download in progress
- *   .lock                           held exclusively by backup, and shared by restore
+ *   .lock                           held exclusively by backup and by restore --continue, and
+ *                                   shared by any other restore
+ *   continued                       the note of restore --continue (note.h)
  *   1.jsonl to 7.jsonl, DATE-TIME.jsonl  backups by backup.sh or curl, which are only read
  *   manifest.jsonl, shard-ID/       the backup of a store with shards (manifest.h)
  *   NAME.gz                         NAME, compressed by the user. It is only read. If NAME exists
@@ -38,6 +40,15 @@
 #define ARY_BACKUP_INCOMING ".incoming"
 #define ARY_BACKUP_MANIFEST "manifest.jsonl"
 
+/* The first line of a folder's note (note.h). */
+struct ary_backup_note {
+	uint64_t store; /* the restored store; 0: there is no note */
+	uint64_t series;
+	uint64_t after;	 /* the highest number of a backup from before the restore */
+	uint64_t seq;	 /* the revision that was restored */
+	bool is_pending; /* `store` has no backup yet */
+};
+
 struct ary_backup_folder {
 	struct ary_dir *dir;
 	char *path;		       /* for messages; owned */
@@ -45,17 +56,25 @@ struct ary_backup_folder {
 	size_t count;
 	char added[ARY_BACKUP_NAME_BYTES]; /* the name that ary_backup_folder_add has given */
 	bool is_for_writing;
+	struct ary_backup_note note; /* set by ary_backup_note_read */
 	/* Private. */
 	size_t capacity;
 	struct ary_file *lock;
+};
+
+enum ary_backup_lock {
+	ARY_BACKUP_LOCK_BY_USE, /* exclusive for writing, and otherwise shared */
+	ARY_BACKUP_LOCK_EXCLUSIVE,
+	ARY_BACKUP_LOCK_HELD, /* the caller has the exclusive lock already */
 };
 
 struct ary_backup_folder_options {
 	struct ary_env *env;
 	const char *path;
 	const char *subfolder; /* the folder is this one in `path`; NULL: `path` itself */
-	/* Creates the folder if it is missing, locks it exclusively, and truncates torn tails. */
+	/* Creates the folder if it is missing, and truncates torn tails. */
 	bool is_for_writing;
+	enum ary_backup_lock lock;
 	const char *only; /* read this file alone, whatever its name is; NULL: all backups */
 	uint64_t wait_ms; /* how long to wait for another process that has the lock */
 };
@@ -75,6 +94,12 @@ void ary_backup_folder_load(const struct ary_backup_folder *folder, size_t index
 
 /* Whether a backup in FOLDER ends as that of one shard among others. */
 bool ary_backup_folder_is_of_shard(const struct ary_backup_folder *folder);
+
+/* Returns the ID of the series in FOLDER; 0: no backup states one. */
+uint64_t ary_backup_folder_series(const struct ary_backup_folder *folder);
+
+/* Returns the highest number that a backup in FOLDER has, or that its pending note states. */
+uint64_t ary_backup_folder_last_number(const struct ary_backup_folder *folder);
 
 /* Makes INCOMING, the open file ARY_BACKUP_INCOMING, the newest backup, durably. STORE is the ID in
  * its Mark. IS_EXTRA: it is not the daily one. Call this at most once for an open FOLDER; its

@@ -200,3 +200,8 @@ struct ary_bytes ary_gzip_file_stem(const char *name)
 		stem.size = (size_t)(dot - name);
 	return stem;
 }
+
+bool ary_gzip_file_has_suffix(const char *name)
+{
+	return ary_gzip_file_stem(name).size < strlen(name);
+}

@@ -27,4 +27,6 @@ bool ary_gzip_file_is_compressed(const struct ary_file *file);
 /* Returns NAME without ARY_GZIP_SUFFIX. */
 struct ary_bytes ary_gzip_file_stem(const char *name);
 
+bool ary_gzip_file_has_suffix(const char *name);
+
 #endif

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "app/backup/metadata.h"
 #include "app/options/console.h"
 #include "base/number.h"
 #include "log/json_string.h"
@@ -12,34 +13,23 @@
 
 /* ---- Reading ---- */
 
-static bool take_text(struct ary_bytes *rest, const char *text)
-{
-	if (!ary_bytes_start_with(*rest, ary_bytes_of(text)))
-		return false;
-	*rest = ary_bytes_skip(*rest, strlen(text));
-	return true;
-}
-
-static bool take_number(struct ary_bytes *rest, const char *before, uint64_t *out)
-{
-	return take_text(rest, before) && ary_parse_u64(ary_cut_digits(*rest, rest), out);
-}
-
 /* OUT has room for all of *REST. */
 static bool take_string(struct ary_bytes *rest, const char *before, struct ary_buf *out)
 {
-	if (!take_text(rest, before))
+	if (!ary_backup_metadata_take_text(rest, before))
 		return false;
 	const struct ary_bytes escaped = {rest->data, ary_json_string_span(*rest)};
 	*rest = ary_bytes_skip(*rest, escaped.size);
 	return ary_json_string_unescape(escaped, out->data, &out->size) &&
-	       ary_buf_append_nul(out) && take_text(rest, "\"");
+	       ary_buf_append_nul(out) && ary_backup_metadata_take_text(rest, "\"");
 }
 
 /* Takes a JSON array that no other array follows in *REST. */
 static bool take_array(struct ary_bytes *rest, const char *before, struct ary_buf *out)
 {
-	const uint8_t *end = take_text(rest, before) ? memrchr(rest->data, ']', rest->size) : NULL;
+	const uint8_t *end = ary_backup_metadata_take_text(rest, before)
+				     ? memrchr(rest->data, ']', rest->size)
+				     : NULL;
 
 	if (end == NULL)
 		return false;
@@ -54,8 +44,9 @@ static bool take_numbering(struct ary_bytes rest, size_t line, uint64_t *lines_o
 	uint64_t stated;
 
 	return rest.size == 0 ||
-	       (take_number(&rest, ",\"line\":", &stated) && stated == line &&
-		take_number(&rest, ",\"lines\":", lines_out) && *lines_out >= line);
+	       (ary_backup_metadata_take_number(&rest, ",\"line\":", &stated) && stated == line &&
+		ary_backup_metadata_take_number(&rest, ",\"lines\":", lines_out) &&
+		*lines_out >= line);
 }
 
 /* Adds the shard of LINE to MANIFEST, even after a failure. Sets *LINES_OUT if LINE says how many
@@ -71,9 +62,9 @@ static enum ary_status read_shard(struct ary_bytes line, struct ary_backup_manif
 	if (!ary_buf_reserve(&shard->file, line.size) ||
 	    !ary_buf_reserve(&shard->urls, line.size) || !ary_buf_reserve(&shard->owns, line.size))
 		return ARY_NO_MEMORY;
-	bool is_valid = take_number(&rest, "{\"shard\":", &shard->id) &&
-			take_number(&rest, ",\"store\":", &shard->store) &&
-			take_number(&rest, ",\"seq\":", &shard->seq) &&
+	bool is_valid = ary_backup_metadata_take_number(&rest, "{\"shard\":", &shard->id) &&
+			ary_backup_metadata_take_number(&rest, ",\"store\":", &shard->store) &&
+			ary_backup_metadata_take_number(&rest, ",\"seq\":", &shard->seq) &&
 			take_string(&rest, ",\"file\":\"", &shard->file) &&
 			take_string(&rest, ",\"urls\":\"", &shard->urls) &&
 			take_array(&rest, ",\"owns\":", &shard->owns) &&
@@ -147,38 +138,17 @@ static bool append_shard(const struct ary_backup_manifest *manifest, size_t i, s
 	const struct ary_backup_shard *shard = &manifest->shards[i];
 	size_t start = out->size;
 
-	if (!ary_buf_printf(out,
-			    "{\"shard\":%" PRIu64 ",\"store\":%" PRIu64 ",\"seq\":%" PRIu64
-			    ",\"file\":\"%s\",",
-			    shard->id, shard->store, shard->seq, (const char *)shard->file.data) ||
-	    !ary_json_string_append_member(out, "urls",
-					   ary_bytes_of((const char *)shard->urls.data)) ||
-	    !ary_buf_printf(out, ",\"owns\":%s", (const char *)shard->owns.data) ||
-	    (ary_backup_shard_owns_keys(shard) &&
-	     !ary_buf_printf(out, ",\"line\":%zu,\"lines\":%zu", i + 1, manifest->count)) ||
-	    !ary_buf_reserve(out, ARY_RECORD_TRAILER_BYTES))
-		return false;
-	(void)ary_record_put_trailer(out->data + out->size, out->data + start);
-	out->size += ARY_RECORD_TRAILER_BYTES;
-	return true;
-}
-
-static enum ary_status replace(struct ary_dir *dir, struct ary_bytes text, struct ary_error *err)
-{
-	struct ary_file *file = NULL;
-	size_t written;
-	enum ary_status status = ary_dir_unlink_if_there(dir, ARY_BACKUP_INCOMING, err);
-
-	if (status == ARY_OK)
-		status = ary_file_open(dir, ARY_BACKUP_INCOMING, ARY_OPEN_CREATE_NEW, &file, err);
-	if (status == ARY_OK)
-		status = ary_file_write_at(file, 0, text.data, text.size, &written, err);
-	if (status == ARY_OK)
-		status = ary_file_sync(file, err);
-	(void)ary_file_close(file, NULL);
-	if (status == ARY_OK)
-		status = ary_dir_rename(dir, ARY_BACKUP_INCOMING, ARY_BACKUP_MANIFEST, err);
-	return status == ARY_OK ? ary_dir_sync_if_able(dir, err) : status;
+	return ary_buf_printf(out,
+			      "{\"shard\":%" PRIu64 ",\"store\":%" PRIu64 ",\"seq\":%" PRIu64
+			      ",\"file\":\"%s\",",
+			      shard->id, shard->store, shard->seq,
+			      (const char *)shard->file.data) &&
+	       ary_json_string_append_member(out, "urls",
+					     ary_bytes_of((const char *)shard->urls.data)) &&
+	       ary_buf_printf(out, ",\"owns\":%s", (const char *)shard->owns.data) &&
+	       (!ary_backup_shard_owns_keys(shard) ||
+		ary_buf_printf(out, ",\"line\":%zu,\"lines\":%zu", i + 1, manifest->count)) &&
+	       ary_backup_metadata_end_line(out, start);
 }
 
 enum ary_status ary_backup_manifest_write(struct ary_dir *dir,
@@ -191,10 +161,11 @@ enum ary_status ary_backup_manifest_write(struct ary_dir *dir,
 	for (size_t i = 0; done && i < manifest->count; i++)
 		done = append_shard(manifest, i, &text);
 	enum ary_status status =
-		done ? replace(dir, ary_buf_view(&text), err)
+		done ? ary_backup_metadata_stage(dir, ary_buf_view(&text), err)
 		     : ary_fail(err, ARY_NO_MEMORY, "no memory for " ARY_BACKUP_MANIFEST);
 	ary_buf_release(&text);
-	return status;
+	return status == ARY_OK ? ary_backup_metadata_commit(dir, ARY_BACKUP_MANIFEST, err)
+				: status;
 }
 
 /* ---- The shards ---- */

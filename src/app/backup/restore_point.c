@@ -214,6 +214,32 @@ static enum ary_exit explain(const struct ary_backup_folder *folder, size_t inde
 			    "file if you delete its damaged lines, but keys may then be missing");
 }
 
+/* Whether a backup of another store, older than the one at INDEX, goes beyond FOUND. Two stores
+ * that were restored from one backup have revisions in no order, so a revision above FOUND may be
+ * the other store's. Names both files then. */
+static bool has_rival(const struct ary_backup_folder *folder, size_t index,
+		      const struct ary_backup_state *found)
+{
+	for (size_t i = index + 1; i < folder->count; i++) {
+		struct ary_backup_file *file = &folder->files[i];
+
+		/* The newest backup of a store has its highest revision. */
+		if (file->number == 0 || file->store == folder->files[i - 1].store ||
+		    file->store == found->store)
+			continue;
+		ary_backup_file_load(folder->dir, file);
+		if (file->last.seq <= found->seq)
+			continue;
+		ary_warn("--at may mean a revision of store %" PRIu64 " or of store %" PRIu64
+			 ", whose backups include these files:",
+			 found->store, file->store);
+		show(folder, folder->files[index].name);
+		show(folder, file->name);
+		return true;
+	}
+	return false;
+}
+
 enum ary_exit ary_restore_point_choose(const struct ary_backup_folder *folder,
 				       const struct ary_point_in_time *at,
 				       struct ary_restore_point *out)
@@ -237,6 +263,11 @@ enum ary_exit ary_restore_point_choose(const struct ary_backup_folder *folder,
 					    "; write a date with dashes, "
 					    "as in 2026-12-15; nothing was restored",
 					    at->number, search.found.seq);
+		if (search.found.end > 0 && at != NULL && at->is_seq &&
+		    search.found.seq != at->number && has_rival(folder, i, &search.found))
+			return ary_complain(
+				ARY_EXIT_STORE,
+				"nothing was restored; give a time, or restore one file");
 		if (search.found.end > 0) {
 			*out = (struct ary_restore_point){&folder->files[i], search.found};
 			return ARY_EXIT_OK;

@@ -30,8 +30,8 @@ bool ary_backup_series_ends_with(const struct ary_config *config,
 
 /* Sets OUT to the last state in FOLDER that was saved at or before AT, or to the newest if AT is
  * NULL. The checksums of that state's lines are verified. `file` of OUT is NULL if all states are
- * later than AT. Refuses a revision above that of the newest state, and a folder with several
- * series. Prints errors. */
+ * later than AT. Refuses a revision above that of the newest state or that two stores may have,
+ * and a folder with several series. Prints errors. */
 enum ary_exit ary_restore_point_choose(const struct ary_backup_folder *folder,
 				       const struct ary_point_in_time *at,
 				       struct ary_restore_point *out);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "app/backup/download.h"
+#include "app/backup/note.h"
 #include "app/backup/owners.h"
 #include "app/options/console.h"
 #include "base/number.h"
@@ -19,16 +20,16 @@ static const uint64_t SCRUB_PERIOD_MS = 3600000;
 /* Each call verifies this much of the end of the newest backup. */
 static const uint64_t SCRUB_TAIL_BYTES = ARY_MIB;
 
-/* Finds out from the backups which store the folder belongs to. */
+/* Finds out which store the folder belongs to. */
 static enum ary_status identify(struct ary_backup_save *backup)
 {
 	const struct ary_backup_folder *folder = &backup->folder;
 
+	if (backup->store == 0)
+		backup->store = ary_backup_note_owner(folder);
 	for (size_t i = 0; i < folder->count; i++) {
 		const struct ary_backup_file *file = &folder->files[i];
 
-		if (backup->store == 0)
-			backup->store = file->store;
 		if (file->last.store == backup->store && backup->store != 0)
 			backup->seq = ary_max_u64(backup->seq, file->last.seq);
 	}
@@ -171,11 +172,11 @@ static enum ary_status add_increment(struct ary_backup_save *backup, struct ary_
 
 /* ---- Full backups ---- */
 
-/* Whether FILE takes part in the rotation. Compressed files do not, nor do those of scripts and of
- * other stores. */
+/* Whether FILE takes part in the rotation. Compressed files do not, nor do those of scripts, nor
+ * those of other stores unless the folder's note says so. */
 static bool rotates(const struct ary_backup_save *backup, const struct ary_backup_file *file)
 {
-	return file->number > 0 && !file->is_compressed && file->store == backup->store;
+	return backup->store != 0 && ary_backup_note_rotates_with(file) == backup->store;
 }
 
 /* Returns the newest daily backup in FOLDER, or NULL. Skips those from a day after NOW_MS or later:
@@ -270,7 +271,8 @@ static enum ary_status prune(struct ary_backup_save *backup, bool is_extra)
 	/* Until there is a manifest, only the earlier backups have all keys. */
 	const struct ary_backup_folder *earlier = backup->pinned != NULL ? backup->earlier : NULL;
 
-	if (backup->folder.count + (earlier != NULL ? earlier->count : 0) < keep)
+	if (backup->keeps_all ||
+	    backup->folder.count + (earlier != NULL ? earlier->count : 0) < keep)
 		return ARY_OK;
 	enum ary_status status = prune_folder(backup, &backup->folder, &quota);
 	return status == ARY_OK && earlier != NULL ? prune_folder(backup, earlier, &quota) : status;
@@ -285,7 +287,7 @@ enum ary_status ary_backup_save_run(struct ary_backup_save *backup)
 	enum ary_status status = identify(backup);
 
 	if (status == ARY_OK && backup->folder.count > 0 && newest->number > 0 &&
-	    !newest->is_compressed && !newest->is_paired) {
+	    !newest->is_compressed && !newest->is_paired && !backup->folder.note.is_pending) {
 		status = add_increment(backup, newest);
 		if (status == ARY_OK && !is_daily_due(backup))
 			return ARY_OK;

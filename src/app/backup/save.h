@@ -19,6 +19,7 @@ struct ary_backup_save {
 	uint64_t store;	     /* the ID that the store must have; 0: that of the folder */
 	bool needs_all_keys; /* save nothing if other shards own some keys */
 	bool needs_map;	     /* set `map` even if the store owns all keys */
+	bool keeps_all;	     /* remove no backup */
 	const char *pinned;  /* the manifest's file, which the rotation spares; may be NULL */
 	/* A folder with older backups of the store; may be NULL. They rotate with these if there is
 	 * a `pinned`. */

@@ -4,16 +4,19 @@
 #include "app/command.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "api/history/point_in_time.h"
 #include "app/backup/manifest.h"
+#include "app/backup/note.h"
 #include "app/client/local.h"
 #include "app/options/console.h"
 #include "app/restore/merge.h"
 #include "app/restore/replay.h"
 #include "app/restore/restore_shards.h"
+#include "app/restore/takeover.h"
 #include "env/input.h"
 
 /* Whether the store will refuse a restore that has failed with STATUS again. */
@@ -39,26 +42,42 @@ static enum ary_exit advise(const struct ary_config *config, const struct ary_re
 			    config->merge || flag->is_set ? "again" : "with --merge");
 }
 
-static enum ary_exit replay(const struct ary_import_source *lines, struct ary_store *store,
-			    const struct ary_restore_point *point, struct ary_restore_flag *flag,
-			    struct ary_importer_report *report)
-{
-	const struct ary_backup_source target = {.config = lines->config, .store = store};
+/* One run of the command, for one store. */
+struct run {
+	const struct ary_config *config;
+	const struct ary_restore_point *point;
+	struct ary_restore_takeover *takeover; /* NULL without --continue */
+	struct ary_store *store;	       /* NULL: the server of `config` */
+	struct ary_restore_replay backup;
+	struct ary_importer_report report;
+};
 
-	ary_restore_replay_warn_if_cache(lines->config, store);
-	if (ary_restore_flag_set(flag, &target, point, &report->error) != ARY_OK)
+static enum ary_exit replay(struct run *run)
+{
+	const struct ary_config *config = run->config;
+	const struct ary_backup_source target = {.config = config, .store = run->store};
+	const struct ary_import_source lines = {.config = config,
+						.slice = &run->backup.lines,
+						.map_line = ary_buf_view(&run->backup.map_line)};
+	struct ary_restore_flag *flag = &run->backup.flag;
+	struct ary_importer_report *report = &run->report;
+
+	ary_restore_replay_warn_if_cache(config, run->store);
+	if (ary_restore_flag_set(flag, &target, run->point, &report->error) != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s; nothing was restored", report->error.text);
-	enum ary_exit code = ary_import_lines(lines, store, report);
+	enum ary_exit code = ary_import_lines(&lines, run->store, report);
+	if (code == ARY_EXIT_OK && run->takeover != NULL)
+		code = ary_restore_takeover_commit(run->takeover);
 	if (code == ARY_EXIT_OK && ary_restore_flag_clear(flag, &target, &report->error) != ARY_OK)
 		code = ary_complain(ARY_EXIT_STORE, "%s", report->error.text);
 	/* With --merge, an earlier run may have begun the restore. */
 	if (code != ARY_EXIT_OK && report->applied == 0 && !flag->is_set &&
-	    (!lines->config->merge || is_refusal(report->error.status)))
+	    (!config->merge || is_refusal(report->error.status)))
 		return code;
 	if (code != ARY_EXIT_OK)
-		return advise(lines->config, flag, report->error.status, code);
+		return advise(config, flag, report->error.status, code);
 	if (report->is_of_shard)
-		ary_import_warn_shard(lines->config, store);
+		ary_import_warn_shard(config, run->store);
 	return ARY_EXIT_OK;
 }
 
@@ -84,28 +103,87 @@ static enum ary_exit check(const struct ary_config *config, struct ary_store *st
 	return code;
 }
 
-static enum ary_exit restore(const struct ary_config *config, struct ary_dir *dir,
-			     const struct ary_restore_point *point)
+/* Whether the target of RUN is known to have keys, and no restore flag. */
+static bool is_filled(const struct run *run)
 {
-	struct ary_restore_replay backup;
-	struct ary_importer_report report = {.lines = 0};
-	struct ary_store *store = NULL;
-	enum ary_exit code = ary_restore_replay_open(config, dir, point, &backup);
-	const struct ary_import_source lines = {.config = config,
-						.slice = &backup.lines,
-						.map_line = ary_buf_view(&backup.map_line)};
+	const struct ary_backup_source target = {.config = run->config, .store = run->store};
+	struct ary_restore_flag flag = {.is_set = false};
+	struct ary_error ignored;
+
+	return ary_restore_replay_check(run->config, run->store, &flag, &ignored) == ARY_CONFLICT &&
+	       ary_restore_flag_read(&flag, &target, &ignored) == ARY_OK && !flag.is_set;
+}
+
+/* Brings the lines of RUN, whose file is in DIR, into its target. */
+static enum ary_exit fill(struct run *run, struct ary_dir *dir)
+{
+	bool was_noted = false;
+	enum ary_exit code = run->takeover != NULL
+				     ? ary_restore_takeover_stage(run->takeover, run->store,
+								  run->point, &was_noted)
+				     : ARY_EXIT_OK;
+
+	if (code != ARY_EXIT_OK)
+		return code;
+	/* Clients may have written since, so the lines must not be replayed unasked. */
+	if (was_noted && is_filled(run)) {
+		ary_warn("an earlier run has restored the keys, and only their backup is left");
+		return ary_restore_takeover_commit(run->takeover);
+	}
+	code = check(run->config, run->store, dir, run->point, &run->backup);
+	return code == ARY_EXIT_OK ? replay(run) : code;
+}
+
+static enum ary_exit restore(struct run *run, struct ary_dir *dir)
+{
+	enum ary_exit code = ary_restore_replay_open(run->config, dir, run->point, &run->backup);
 
 	if (code == ARY_EXIT_OK)
-		code = ary_local_open(config, ARY_LOCAL_RESTORE, &store);
+		code = ary_local_open(run->config, ARY_LOCAL_RESTORE, &run->store);
 	if (code == ARY_EXIT_OK)
-		code = check(config, store, dir, point, &backup);
+		code = fill(run, dir);
+	if (code == ARY_EXIT_OK && run->takeover != NULL)
+		ary_restore_takeover_finish(run->takeover);
+	code = ary_local_close(run->store, code);
+	ary_restore_replay_close(&run->backup);
 	if (code == ARY_EXIT_OK)
-		code = replay(&lines, store, point, &backup.flag, &report);
-	code = ary_local_close(store, code);
-	ary_restore_replay_close(&backup);
-	if (code == ARY_EXIT_OK)
-		ary_restore_replay_print(point, &report);
+		ary_restore_replay_print(run->point, &run->report);
 	return code;
+}
+
+/* Restores POINT, which is in FOLDER. */
+static enum ary_exit restore_point(const struct ary_config *config,
+				   const struct ary_backup_folder *folder,
+				   const struct ary_restore_point *point)
+{
+	struct run run = {.config = config, .point = point};
+	struct ary_restore_takeover takeover;
+
+	if (!config->continues_backups)
+		return restore(&run, folder->dir);
+	enum ary_exit code = ary_restore_takeover_open(config, folder, point, &takeover);
+	if (code != ARY_EXIT_OK)
+		return code;
+	run.takeover = &takeover;
+	code = restore(&run, folder->dir);
+	ary_restore_takeover_close(&takeover);
+	return code;
+}
+
+/* Refuses POINT, the newest state in FOLDER, if the store that has taken FOLDER over began with
+ * another state, and has no backup yet. Either state may be the wanted one. */
+static enum ary_exit check_newest(const struct ary_backup_folder *folder,
+				  const struct ary_restore_point *point)
+{
+	const struct ary_backup_note *note = &folder->note;
+
+	if (!note->is_pending || note->seq == point->state.seq)
+		return ARY_EXIT_OK;
+	return ary_complain(ARY_EXIT_STORE,
+			    "'restore --continue' went back to revision %" PRIu64
+			    ", and that store has no backup yet; nothing was restored. For that "
+			    "state, add --at %" PRIu64 ". For the later writes, restore %s/%s",
+			    note->seq, note->seq, folder->path, point->file->name);
 }
 
 /* Restores the last state up to AT in FOLDER. If all are later, returns MISS without a message. */
@@ -121,9 +199,11 @@ static enum ary_exit restore_folder(const struct ary_config *config,
 				    "that file",
 				    folder->path);
 	enum ary_exit code = ary_restore_point_choose(folder, at, &point);
+	if (code == ARY_EXIT_OK && at == NULL && point.file != NULL)
+		code = check_newest(folder, &point);
 	if (code != ARY_EXIT_OK)
 		return code;
-	return point.file != NULL ? restore(config, folder->dir, &point) : ARY_EXIT_MISS;
+	return point.file != NULL ? restore_point(config, folder, &point) : ARY_EXIT_MISS;
 }
 
 /* Restores the first shard of MANIFEST alone, as restore_folder does, and names the others. */
@@ -216,14 +296,26 @@ static enum ary_exit restore_from(const struct ary_config *config, char *path,
 	struct ary_backup_folder_options options = {
 		.env = ary_env_posix(),
 		.path = path,
+		.lock = config->continues_backups ? ARY_BACKUP_LOCK_EXCLUSIVE
+						  : ARY_BACKUP_LOCK_BY_USE,
 		.wait_ms = config->timeout_ms,
 	};
 	struct ary_backup_folder folder;
 	struct ary_error err;
+	enum ary_status status = open_folder(path, &options, &folder, &err);
 
-	if (open_folder(path, &options, &folder, &err) != ARY_OK)
+	if (status != ARY_OK && status != ARY_NOT_FOUND && status != ARY_LOCKED &&
+	    config->continues_backups)
+		return ary_restore_takeover_refuse(options.path, &err);
+	if (status != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s", err.text);
-	enum ary_exit code = restore_any(config, &folder, &options, at);
+	/* The backups are complete without the note. */
+	if (options.only == NULL && ary_backup_note_read(&folder, &err) != ARY_OK)
+		ary_warn("%s; the restore goes on without that file", err.text);
+	enum ary_exit code = config->continues_backups ? ary_restore_takeover_check(&folder)
+						       : ARY_EXIT_OK;
+	if (code == ARY_EXIT_OK)
+		code = restore_any(config, &folder, &options, at);
 	ary_backup_folder_close(&folder);
 	return code;
 }

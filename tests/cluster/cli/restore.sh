@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
 # Promise: any node continues the backup of its cluster, and the cluster takes that backup. It also
-# takes the backup of another store, which ends --await-data at all nodes.
+# takes the backup of another store, which ends --await-data at all nodes. After
+# `restore --continue`, the cluster's backups go on in the folder of that store.
 # Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
@@ -25,7 +26,7 @@ for url in "$url_1" "$url_2"; do
 	ask_retrying 503 -X PUT -d early "$url/keys/early"
 	check "an election does not end --await-data" grep -q awaiting-data body
 done
-expect 0 restore --server "$url_2" foreign
+expect 0 restore --continue --server "$url_2" foreign
 expect 0 get --server "$url_2" 100
 peers=$peers,$host:7073
 start_node 3 --await-data
@@ -34,6 +35,7 @@ await_health
 "$aryavarth" export --dir other >before
 expect 0 export --server "$url_1"
 check "the cluster has the other store's keys" cmp before out
+expect 0 backup --server "$url_3" foreign
 expect 0 rm --server "$url_1" --prefix '' --all
 
 for url in "$url_1" "$url_2" "$url_3"; do
@@ -48,4 +50,16 @@ done
 expect 0 restore --server "$url_2" own
 expect 0 export --server "$url_3"
 check "the keys are back" cmp before out
+
+# ---- A restored directory begins a new cluster, which goes on with the folder ----
+for node in 1 2 3; do
+	stop KILL $node
+	rm -r store$node
+done
+expect 0 restore --continue --dir store2 own
+election_ms=
+start_all
+ask_retrying 201 -X PUT -d new "$url_1/keys/continued"
+expect 0 backup --server "$url_1" own
+check "the new cluster appends" grep -q '"key":"continued"' own/backup-000002-*
 finish
