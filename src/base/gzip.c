@@ -20,8 +20,8 @@ enum {
 	FRAME_WINDOW_BITS_MIN = 10,
 	FRAME_WINDOW_BITS_MAX = 15,
 	DEFLATE_STATE_BYTES = 270 * 1024,
-	/* A shorter text gains too little to pay for zlib's state. */
-	DEFLATE_BYTES_MIN = 512,
+	/* A shorter text fits into TCP's initial window, so compression saves no round trip. */
+	DEFLATE_BYTES_MIN = 8 * 1024,
 	/* A stored block (RFC 1951 section 3.2.4). */
 	STORED_HEAD_BYTES = 5,
 	STORED_BYTES_MAX = 65535,

@@ -209,7 +209,7 @@ TEST(long_poll_has_a_trailer_after_a_change_and_after_a_timeout)
 
 TEST(watches_get_later_changes_at_once_and_stored_and_a_trailer_at_shutdown)
 {
-	enum { WATCHES = 4, LATER_BYTES = 5000 };
+	enum { WATCHES = 4, LATER_BYTES = 10000 };
 	struct rest *rest = start_filled(NULL);
 	struct stream streams[WATCHES], plain;
 

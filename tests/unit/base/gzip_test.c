@@ -124,8 +124,8 @@ static void expect_decoded(struct ary_gunzip *decoder, struct ary_bytes frame,
 
 TEST(frames_of_all_sizes_and_limits_decode_at_once_and_form_one_member)
 {
-	static const size_t sizes[] = {1, 0, 511, 512, 65534, 65535, 65536, 131070, 131071, 200000};
-	static const size_t limits[] = {0, 512, 65535, 140000, LARGE_BYTES};
+	static const size_t sizes[] = {1, 0, 8191, 8192, 65534, 65535, 65536, 131070, 131071, 200000};
+	static const size_t limits[] = {0, 8192, 65535, 140000, LARGE_BYTES};
 	enum { SIZES = sizeof(sizes) / sizeof(sizes[0]), LIMITS = 5 };
 	struct ary_gunzip *decoder = ary_gunzip_open();
 	struct ary_buf stream = {0}, all = {0};
@@ -163,6 +163,15 @@ static size_t frame_bytes(size_t text_bytes, struct ary_gzip_limits limits)
 
 	ary_buf_release(&stream);
 	return size;
+}
+
+TEST(frame_below_8_kib_is_not_compressed)
+{
+	struct ary_budget budget;
+
+	ary_budget_init(&budget, PLENTY_BYTES);
+	assert_int_equal(frame_bytes(8191, (struct ary_gzip_limits){60000, &budget}), 8201);
+	assert_in_range(frame_bytes(8192, (struct ary_gzip_limits){60000, &budget}), 1, 1000);
 }
 
 TEST(frame_is_compressed_only_up_to_its_limit_and_within_half_the_budget)
