@@ -33,11 +33,6 @@ static enum ary_status fail(const struct ary_appender *appender, const char *ver
 	return ary_fail_errno(err, errno, "cannot %s %s", verb, appender->path);
 }
 
-static bool are_same_file(const struct stat *a, const struct stat *b)
-{
-	return a->st_dev == b->st_dev && a->st_ino == b->st_ino;
-}
-
 /* ---- Finding the file ---- */
 
 /* Decides whether `name` may be a link. */
@@ -122,14 +117,14 @@ static enum ary_status resolve(struct ary_appender *appender, struct ary_error *
 /* Checks that `name` still stands for the open file, and that the file may be written. */
 static enum ary_status check_name(const struct ary_appender *appender, struct ary_error *err)
 {
-	struct stat opened, named;
+	struct stat file;
 
-	if (fstat(appender->fd, &opened) != 0)
+	if (ary_posix_stat(appender->fd, &file) != 0)
 		return fail(appender, "open", err);
-	if (fstatat(appender->dir, appender->name, &named, AT_SYMLINK_NOFOLLOW) != 0 ||
-	    !are_same_file(&opened, &named))
+	const nlink_t names = ary_posix_count_names(appender->dir, appender->name, &file);
+	if (names == 0)
 		return ary_fail(err, ARY_EXISTS, "another program has replaced %s", appender->path);
-	return named.st_nlink > 1 ? check_link(appender, err) : ARY_OK;
+	return names > 1 ? check_link(appender, err) : ARY_OK;
 }
 
 /* ---- Reading ---- */
@@ -173,7 +168,7 @@ static enum ary_status open_file(struct ary_appender *appender, struct ary_error
 		return fail(appender, "open", err);
 	if (!S_ISREG(file.st_mode))
 		return ary_fail(err, ARY_INVALID, "%s is not a regular file", appender->path);
-	if (fstat(STDOUT_FILENO, &output) == 0 && are_same_file(&file, &output))
+	if (fstat(STDOUT_FILENO, &output) == 0 && ary_posix_is_same_file(&file, &output))
 		return ary_fail(err, ARY_INVALID,
 				"standard output goes to %s too; send it to another file",
 				appender->path);
@@ -239,19 +234,6 @@ static bool write_and_sync(int fd, struct ary_bytes bytes)
 	return fsync(fd) == 0;
 }
 
-/* Some file systems cannot sync a directory, and answer EINVAL. False: see errno. */
-static bool sync_directory(const struct ary_appender *appender)
-{
-	int fd = ary_posix_open_directory(appender->dir, ".", 0);
-	bool is_ok = fd >= 0 && (fsync(fd) == 0 || errno == EINVAL);
-	int cause = errno;
-
-	if (fd >= 0)
-		(void)close(fd);
-	errno = cause;
-	return is_ok;
-}
-
 /* Gives the new file its owner and mode. False: see errno. */
 static bool set_access(const struct ary_appender *appender)
 {
@@ -283,11 +265,13 @@ static enum ary_status create(struct ary_appender *appender, struct ary_bytes by
 	    linkat(appender->dir, temporary, appender->dir, appender->name, 0) != 0)
 		status = fail(appender, "create", err);
 	(void)unlinkat(appender->dir, temporary, 0);
-	if (status == ARY_OK && !sync_directory(appender)) {
-		status = fail(appender, "sync the directory of", err);
-		(void)unlinkat(appender->dir, appender->name, 0);
-	}
-	return status;
+	if (status != ARY_OK)
+		return status;
+	status = ary_posix_sync_directory(appender->dir, ".", "of the new file", err);
+	if (status == ARY_OK)
+		return ARY_OK;
+	(void)unlinkat(appender->dir, appender->name, 0);
+	return ary_error_wrap(err, status, "%s", appender->path);
 }
 
 static enum ary_status append(const struct ary_appender *appender, struct ary_bytes bytes,
@@ -305,27 +289,39 @@ static enum ary_status append(const struct ary_appender *appender, struct ary_by
 	return status;
 }
 
-/* Returns how many bytes must come between TEXT and SIZE bytes of new lines. */
-static size_t count_padding(struct ary_bytes text, size_t size)
+/* Appends to OUT the bytes that add LINES to TEXT. Blank lines keep LINES within one page, or each
+ * line if they are longer. False: no memory. */
+static bool lay_out(struct ary_bytes text, struct ary_bytes lines, struct ary_buf *out)
 {
-	size_t newline = text.size > 0 && text.data[text.size - 1] != '\n' ? 1 : 0;
-	size_t room = (PAGE_BYTES - (text.size + newline) % PAGE_BYTES) % PAGE_BYTES;
+	bool fits = text.size == 0 || text.data[text.size - 1] == '\n' ||
+		    ary_buf_append(out, ary_bytes_of("\n"));
 
-	return newline + (size > room && size <= PAGE_BYTES ? room : 0);
+	while (fits && lines.size > 0) {
+		size_t room = PAGE_BYTES - (text.size + out->size) % PAGE_BYTES;
+		struct ary_bytes chunk = lines, rest;
+
+		if (lines.size > PAGE_BYTES) {
+			(void)ary_bytes_cut(lines, '\n', &rest);
+			chunk.size -= rest.size;
+		}
+		if (chunk.size > room && room < PAGE_BYTES)
+			fits = ary_buf_printf(out, "%*s", (int)room, "\n");
+		fits = fits && ary_buf_append(out, chunk);
+		lines = ary_bytes_skip(lines, chunk.size);
+	}
+	return fits;
 }
 
 enum ary_status ary_appender_commit(struct ary_appender *appender, struct ary_bytes lines,
 				    struct ary_error *err)
 {
-	size_t padding = count_padding(ary_appender_text(appender), lines.size);
 	struct ary_buf bytes = {0};
 	enum ary_status status;
 
-	if (appender->text.size + padding + lines.size > appender->bytes_max)
-		return fail_too_large(appender, err);
-	if ((padding > 0 && !ary_buf_printf(&bytes, "%*s", (int)padding, "\n")) ||
-	    !ary_buf_append(&bytes, lines))
+	if (!lay_out(ary_appender_text(appender), lines, &bytes))
 		status = ary_fail(err, ARY_NO_MEMORY, "no memory for %s", appender->path);
+	else if (appender->text.size + bytes.size > appender->bytes_max)
+		status = fail_too_large(appender, err);
 	else if (appender->fd < 0)
 		status = create(appender, ary_buf_view(&bytes), err);
 	else

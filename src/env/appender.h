@@ -31,6 +31,7 @@ struct ary_bytes ary_appender_text(const struct ary_appender *appender);
 
 /* Appends LINES, which begin on a line of their own, and makes them durable. Call it only once. A
  * blank line may precede LINES: it keeps them within one page, so that a kill cannot cut them.
+ * LINES of more than 4 KiB can be cut, but only between two lines.
  * A missing file is created with mode 0640. Root gives it the owner and group of its directory.
  * EXISTS if another program has created or replaced the file since it was opened: open it again.
  * TOO_LARGE. Other statuses follow ary_fail_errno. A failure leaves the old contents. */

@@ -79,11 +79,8 @@ static enum ary_status sync_open(int fd, const char *path, struct ary_error *err
 	return ary_fail_errno(err, os_errno, "cannot sync directory %s", path);
 }
 
-/* Opens and fsyncs the directory NAME in AT, which errors call PATH. Returns OK if the file system
- * cannot sync directories (UNSUPPORTED). The caller still learns that later, when it syncs the
- * directory that it has opened. */
-static enum ary_status sync_directory(int at, const char *name, const char *path,
-				      struct ary_error *err)
+enum ary_status ary_posix_sync_directory(int at, const char *name, const char *path,
+					 struct ary_error *err)
 {
 	enum ary_status status;
 	int fd = ary_posix_open_directory(at, name, 0);
@@ -107,8 +104,8 @@ static enum ary_status create_directory(const struct posix_dir *at, const char *
 	if (result != 0 && errno != EEXIST)
 		return ary_fail_errno(err, errno, "cannot create directory %s", path);
 	parent = parent_of(path);
-	status = sync_directory(at->fd, at->fd == AT_FDCWD ? parent : ".", parent,
-				result == 0 ? err : NULL);
+	status = ary_posix_sync_directory(at->fd, at->fd == AT_FDCWD ? parent : ".", parent,
+					  result == 0 ? err : NULL);
 	free(parent);
 	/* If the directory already existed, ignore a failed sync of its parent: most likely the
 	 * directory is old, and the parent belongs to another user. The sync was still worth

@@ -161,16 +161,22 @@ static bool are_hard_links_protected(void)
 	return is_protected;
 }
 
+nlink_t ary_posix_count_names(int at, const char *name, const struct stat *file)
+{
+	struct stat named;
+
+	if (fstatat(at, name, &named, AT_SYMLINK_NOFOLLOW) != 0)
+		return 0;
+	return ary_posix_is_same_file(&named, file) ? named.st_nlink : 0;
+}
+
 /* Whether NAME in DIR is the only name of the open FILE. Looks NAME up again, because the owner may
  * have removed a hard link just after root opened it. */
 static bool is_only_name(const struct posix_dir *dir, const char *name, const struct stat *file)
 {
-	struct stat named;
-
 	if (file->st_nlink != 1)
 		return file->st_nlink == 0;
-	return fstatat(dir->fd, name, &named, AT_SYMLINK_NOFOLLOW) == 0 &&
-	       named.st_dev == file->st_dev && named.st_ino == file->st_ino && named.st_nlink == 1;
+	return ary_posix_count_names(dir->fd, name, file) == 1;
 }
 
 enum ary_status ary_posix_owner_check(const struct posix_dir *dir, const char *name, int flags,

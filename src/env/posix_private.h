@@ -48,6 +48,14 @@ bool ary_posix_retry(unsigned *tries);
 /* As fstat(2), but retries after EINTR. */
 int ary_posix_stat(int fd, struct stat *out);
 
+static inline bool ary_posix_is_same_file(const struct stat *a, const struct stat *b)
+{
+	return a->st_dev == b->st_dev && a->st_ino == b->st_ino;
+}
+
+/* How many hard links FILE has now. 0: NAME in the directory AT no longer stands for FILE. */
+nlink_t ary_posix_count_names(int at, const char *name, const struct stat *file);
+
 /* Returns PATH/NAME, owned. */
 char *ary_posix_join(const char *path, const char *name);
 
@@ -75,6 +83,12 @@ ARY_MUST_CHECK enum ary_status ary_posix_open(struct posix_dir *dir, const char 
 
 /* As openat(2), for reading a directory. */
 int ary_posix_open_directory(int at, const char *path, int more_flags);
+
+/* Opens and fsyncs the directory NAME in AT, which errors call PATH. Returns OK if the file system
+ * cannot sync directories (UNSUPPORTED). The caller still learns that later, when it syncs the
+ * directory that it has opened. */
+ARY_MUST_CHECK enum ary_status ary_posix_sync_directory(int at, const char *name, const char *path,
+							struct ary_error *err);
 
 /* Whether the page cache has the SIZE bytes at OFFSET of FILE. Returns false if the system cannot
  * tell. On Linux the result is always true if the process neither owns the file nor may write it.

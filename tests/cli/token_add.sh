@@ -104,6 +104,9 @@ equals "the files of a failed creation" "$(find . -name absent -o -name '.aryava
 printf '#%4000s\n' '' >long
 expect 0 token --add long new read a/ b/
 equals "the offset of lines that would span two pages" "$(grep -b -m 1 -o ^new long)" 4096:new
+expect 0 token --add long many read {1..100}/
+equals "the lines of a token that needs several pages" "$(grep -c ^many long)" 100
+equals "the last bytes of its pages" "$(od -An -v -w4096 -tx1 long | awk '{ print $NF }' | uniq)" 0a
 
 # Commands at once lose no line, and only one of them gets a name.
 for i in {1..8}; do
