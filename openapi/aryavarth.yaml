@@ -6566,8 +6566,8 @@ components:
                 detail: this resource accepts no parameters
     TokenRequired:
       description: |
-        The server runs with `--tokens`, and the request has no token, or an unknown one. For a JWT, `detail` names the
-        check that failed.
+        The server runs with `--tokens`, and the request has no token, or an unknown or expired one. For a JWT,
+        `detail` names the check that failed.
       x-problems:
         - token-required
       headers:

@@ -120,6 +120,16 @@ groups:
           description: >-
             They are {{ $value | humanizeDuration }} apart. TTLs expire by the leader's clock. The
             node that differs from all others has the wrong clock. Set it, for example with NTP.
+      - alert: AryavarthTokenExpires
+        # Expired tokens count too, so that the alert does not end when their clients fail.
+        expr: aryavarth_tokens_expiring + aryavarth_tokens_expired > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: A token on {{ $labels.instance }} expires within 7 days, or has expired
+          description: >-
+            The log messages token_expiring and token_expired name it. Give its clients a new token,
+            and then delete its lines from the token file.
       - alert: AryavarthIssuerWithoutKeys
         expr: aryavarth_jwks_keys < 1
         for: 1m

@@ -493,6 +493,7 @@ static const struct ary_command commands[] = {
 	    "a token. Limits such as keys=1000 value=64k writes=20 may be added to a line, after "
 	    "its prefix.",
 	  .examples = "aryavarth token --add tokens web write shop/ cart/ >web.token\n"
+		      "aryavarth token --add tokens --expires 90d ci read >ci.token\n"
 		      "aryavarth token anyone read public/ >>tokens\n",
 	  .if_missing = "Give the token a name and a permission, such as: aryavarth token web "
 			"write",

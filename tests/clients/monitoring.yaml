@@ -77,6 +77,22 @@ tests:
         exp_samples:
           - {labels: '{alertname="AryavarthDiskFillsUp", instance="filling"}', value: 1}
 
+  # A token expires and stays in the file. Another one is replaced in time.
+  - interval: 1m
+    input_series:
+      - {series: 'aryavarth_tokens_expiring{instance="expiring"}', values: '0x30 1x30'}
+      - {series: 'aryavarth_tokens_expired{instance="expiring"}', values: '0x60'}
+      - {series: 'aryavarth_tokens_expiring{instance="expired"}', values: '1x30 0x30'}
+      - {series: 'aryavarth_tokens_expired{instance="expired"}', values: '0x30 1x30'}
+      - {series: 'aryavarth_tokens_expiring{instance="replaced"}', values: '1x30 0x30'}
+      - {series: 'aryavarth_tokens_expired{instance="replaced"}', values: '0x60'}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 1h
+        exp_samples:
+          - {labels: '{alertname="AryavarthTokenExpires", instance="expiring"}', value: 1}
+          - {labels: '{alertname="AryavarthTokenExpires", instance="expired"}', value: 1}
+
   # A fetch fails for a while, or for good. A provider is down at the start, briefly or for good.
   - interval: 1m
     input_series:

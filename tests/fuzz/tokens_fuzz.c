@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: any bytes are a token file, or are refused with a line number. A reload of the same text
- * revokes nothing. Only `anyone` can give a user the permission admin, or all keys. */
+ * revokes nothing. Only `anyone` can give a user the permission admin, or all keys. All lines of
+ * a token have its expiry, and other lines have none. */
 /* Tier: asan */
 #include <string.h>
 
+#include "api/auth/token_lines.h"
 #include "api/auth/user.h"
 #include "api/jwt/jwk_set.h"
+#include "api/message/date.h"
 #include "fuzz/fuzz.h"
 #include "lib/jwt.h"
 
@@ -46,6 +49,22 @@ static struct ary_grant *admit_user(const struct ary_tokens *tokens)
 	return verdict.grant;
 }
 
+/* Checks that each line of TEXT has the expiry of its grant in TOKENS. */
+static void check_expiries(struct ary_bytes text, const struct ary_tokens *tokens)
+{
+	struct ary_token_lines lines = {.count = 0};
+
+	ARY_CHECK(ary_token_lines_parse(text, &lines, NULL) == ARY_OK);
+	for (size_t i = 0; i < lines.count; i++) {
+		const struct ary_token_line *line = &lines.items[i];
+		const uint8_t *digest = line->kind == ARY_LINE_TOKEN ? line->digest : NULL;
+
+		ARY_CHECK(line->expires_ms == ary_tokens_find(tokens, digest)->expires_ms);
+		ARY_CHECK(line->expires_ms <= ARY_DATE_MS_MAX);
+	}
+	ary_token_lines_release(&lines);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	const struct ary_key_loader keys = {load, NULL};
@@ -58,6 +77,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		ARY_CHECK(err.status == ARY_INVALID && strncmp(err.text, "line ", 5) == 0);
 		return 0;
 	}
+	check_expiries(text, first);
 	user = admit_user(first);
 	ARY_CHECK(ary_tokens_parse_with_keys(text, &keys, &second, NULL) == ARY_OK);
 	ARY_CHECK(memcmp(ary_tokens_fingerprint(first), ary_tokens_fingerprint(second),

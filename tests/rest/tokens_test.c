@@ -114,8 +114,9 @@ static void write_file(const struct guarded *guarded, char letter)
 			continue;
 		assert_true(ary_permission_find(ary_bytes_of(callers[i].permission), &permission));
 		ary_sha256(ary_bytes_of(callers[i].token), digest);
-		assert_true(ary_tokens_append_line(&text, ary_bytes_of("name"), permission, digest,
-						   ary_bytes_of(callers[i].prefix)));
+		assert_true(ary_tokens_append_line(
+			&text, &(struct ary_new_line){ary_bytes_of("name"), permission, digest,
+						      ary_bytes_of(callers[i].prefix), 0}));
 	}
 	assert_int_equal(fwrite(text.data, 1, text.size, file), text.size);
 	assert_int_equal(fclose(file), 0);

@@ -309,7 +309,17 @@ static void add_proxy(struct report *report, const struct ary_failover_stats *st
 		      &stats->durations);
 }
 
-/* ---- JWTs ---- */
+/* ---- Tokens and JWTs ---- */
+
+static void add_tokens(struct report *report, struct ary_api *api)
+{
+	add(report, "aryavarth_tokens_expiring", "gauge",
+	    "Tokens of the token file that expire within 7 days.",
+	    ary_describe_count_tokens(api, ARY_TOKEN_EXPIRING));
+	add(report, "aryavarth_tokens_expired", "gauge",
+	    "Expired tokens that the token file still has.",
+	    ary_describe_count_tokens(api, ARY_TOKEN_EXPIRED));
+}
 
 /* Begins a sample of METRIC, and leaves its labels open. No name of an issuer needs an escape. */
 static void put_issuer(struct report *report, const char *metric, struct ary_bytes name)
@@ -413,6 +423,7 @@ enum ary_step ary_metrics_get(struct ary_api *api, struct ary_call *call)
 	add_request_stats(&report, api);
 	add_memory(&report);
 	add_rate(&report, api->rate);
+	add_tokens(&report, api);
 	add_issuers(&report, api);
 	if (api->failover != NULL)
 		add_proxy(&report, ary_failover_stats(api->failover));

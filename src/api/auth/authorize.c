@@ -9,6 +9,7 @@
 #include "api/auth/whoami.h"
 #include "api/jwt/jwt.h"
 #include "api/message/context.h"
+#include "api/message/date.h"
 #include "api/message/key_query.h"
 #include "api/message/problem.h"
 #include "api/message/response.h"
@@ -194,6 +195,17 @@ static enum ary_step admit_user(struct ary_api *api, struct ary_call *call,
 	return attach_grant(call, grant);
 }
 
+/* Refuses CALL, whose token has the expired GRANT (taken). */
+static enum ary_step refuse_expired(struct ary_call *call, struct ary_grant *grant)
+{
+	char date[ARY_DATE_RFC3339_BYTES];
+
+	ary_date_format_rfc3339(grant->expires_ms, date);
+	ary_grant_unref(grant);
+	return ary_problem_respond(call, ARY_PROBLEM_TOKEN_REQUIRED,
+				   "the token expired at %s; ask the operator for a new one", date);
+}
+
 static enum ary_step admit_token(struct ary_api *api, struct ary_call *call, struct ary_bytes token)
 {
 	uint8_t key[ARY_SHA256_BYTES], digest[ARY_SHA256_BYTES];
@@ -205,6 +217,8 @@ static enum ary_step admit_token(struct ary_api *api, struct ary_call *call, str
 	if (grant == NULL) {
 		ary_sha256(token, digest);
 		grant = find_grant(api, digest, &issuers);
+		if (grant != NULL && ary_grant_has_expired(grant))
+			return refuse_expired(call, grant);
 	}
 	if (grant != NULL)
 		return attach_grant(call, grant);
@@ -376,6 +390,7 @@ void ary_api_set_tokens(struct ary_api *api, struct ary_tokens *tokens)
 	if (!atomic_load(&api->has_tokens) && ary_random(api->options.env, &api->token_secret,
 							 sizeof(api->token_secret), NULL) != ARY_OK)
 		memset(&api->token_secret, 0xa5, sizeof(api->token_secret));
+	ary_tokens_set_clock(tokens, api->options.env);
 	ary_mutex_lock(&api->tokens_lock);
 	before = api->tokens;
 	if (before != NULL)

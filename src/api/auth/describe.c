@@ -8,6 +8,14 @@
 #include "api/message/response.h"
 #include "api/message/uri.h"
 
+size_t ary_describe_count_tokens(struct ary_api *api, enum ary_token_expiry expiry)
+{
+	ary_mutex_lock(&api->tokens_lock);
+	size_t count = api->tokens != NULL ? ary_tokens_count_expiry(api->tokens, expiry) : 0;
+	ary_mutex_unlock(&api->tokens_lock);
+	return count;
+}
+
 /* ---- Quotas ---- */
 
 static void add_limit(json_t **root, const char *name, uint64_t limit)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Describes the issuers and the quotas of the token file, for /stats, /metrics and /whoami.
+/* Describes the expiries, issuers and quotas of the token file, for /stats, /metrics and /whoami.
  * Threads: any. */
 #ifndef ARY_API_AUTH_DESCRIBE_H
 #define ARY_API_AUTH_DESCRIBE_H
@@ -14,6 +14,9 @@ struct ary_issuer_status {
 	size_t keys;	 /* the usable ones of its JWK set */
 	uint64_t age_ms; /* see struct ary_jwks_state */
 };
+
+/* As ary_tokens_count_expiry, for the tokens of API. */
+size_t ary_describe_count_tokens(struct ary_api *api, enum ary_token_expiry expiry);
 
 /* Returns a reference to the issuers of API, or NULL if there are none. */
 struct ary_issuers *ary_describe_ref_issuers(struct ary_api *api);

@@ -15,6 +15,8 @@ struct ary_grant *ary_grant_create(void)
 	atomic_init(&grant->refs, 1);
 	atomic_init(&grant->import_bytes, 0);
 	atomic_init(&grant->is_revoked, false);
+	atomic_init(&grant->has_expired, false);
+	atomic_init(&grant->logged_expiry, 0);
 	return grant;
 }
 
@@ -116,11 +118,21 @@ static bool are_quotas_equal(const struct ary_grant *a, const struct ary_grant *
 bool ary_grant_equals(const struct ary_grant *a, const struct ary_grant *b)
 {
 	bool alike = ary_bytes_equal(ary_buf_view(&a->name), ary_buf_view(&b->name)) &&
-		     a->writes_per_second == b->writes_per_second && are_quotas_equal(a, b);
+		     a->writes_per_second == b->writes_per_second &&
+		     a->expires_ms == b->expires_ms && are_quotas_equal(a, b);
 
 	for (unsigned i = 0; i < ARY_PERMISSION_COUNT; i++)
 		alike = alike && ary_prefixes_equal(&a->keys[i], &b->keys[i]);
 	return alike;
+}
+
+bool ary_grant_has_expired(struct ary_grant *grant)
+{
+	if (grant->clock == NULL)
+		return false;
+	if (!atomic_load(&grant->has_expired) && ary_wall_ms(grant->clock) >= grant->expires_ms)
+		atomic_store(&grant->has_expired, true);
+	return atomic_load(&grant->has_expired);
 }
 
 bool ary_grant_is_revoked(struct ary_grant *grant)
@@ -129,13 +141,9 @@ bool ary_grant_is_revoked(struct ary_grant *grant)
 		return false;
 	if (grant->parent != NULL)
 		grant = grant->parent;
-	if (atomic_load(&grant->is_revoked))
-		return true;
-	if (grant->origin == NULL || (!atomic_load(&grant->origin->is_revoked) &&
-				      ary_wall_ms(grant->clock) < grant->expires_ms))
-		return false;
-	atomic_store(&grant->is_revoked, true);
-	return true;
+	return atomic_load(&grant->is_revoked) ||
+	       (grant->origin != NULL && atomic_load(&grant->origin->is_revoked)) ||
+	       ary_grant_has_expired(grant);
 }
 
 /* What malloc takes for SIZE bytes. */

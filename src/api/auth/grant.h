@@ -49,7 +49,9 @@ struct ary_unused_claim {
 struct ary_grant {
 	_Atomic size_t refs;
 	_Atomic uint64_t import_bytes; /* memory that the caller's imports use now, for its quota */
-	atomic_bool is_revoked; /* a reload has changed or removed this grant, or it has expired */
+	atomic_bool is_revoked;	       /* a reload has changed or removed this grant */
+	atomic_bool has_expired;       /* `clock` has been seen at `expires_ms` */
+	_Atomic int logged_expiry;     /* the last enum ary_token_expiry that was logged */
 	uint8_t digest[ARY_SHA256_BYTES];		/* SHA-256 of the token */
 	struct ary_buf name;				/* the token's name; empty: no token */
 	struct ary_prefixes keys[ARY_PERMISSION_COUNT]; /* the key prefixes of each permission */
@@ -59,8 +61,8 @@ struct ary_grant {
 	bool has_limits;	    /* some of `quotas` is not unlimited */
 	uint64_t writes_per_second; /* the highest `writes=` of the caller's own lines; 0: none */
 	bool is_user;		    /* the token is a JWT, and `name` is ISSUER.SUBJECT */
-	uint64_t expires_ms;	    /* a JWT's `exp`, by the wall clock */
-	struct ary_env *clock;	    /* for `expires_ms`; borrowed */
+	uint64_t expires_ms;	    /* a JWT's `exp`, or `expires=`; 0: never */
+	struct ary_env *clock;	    /* for `expires_ms`; borrowed; NULL: never */
 	uint8_t cache_key[ARY_SHA256_BYTES]; /* of a JWT; see api/auth/user_cache.h */
 	/* A reference that all users share whose JWTs one key has signed. It has no permissions. A
 	 * reload revokes it, and so reaches these users without a list of them. */
@@ -94,7 +96,7 @@ bool ary_digests_equal(const uint8_t a[ARY_SHA256_BYTES], const uint8_t b[ARY_SH
 /* An estimate of the memory of GRANT. */
 size_t ary_grant_bytes(const struct ary_grant *grant);
 
-/* Whether A and B have the same name, permissions and limits. */
+/* Whether A and B have the same name, permissions, limits and expiry. */
 bool ary_grant_equals(const struct ary_grant *a, const struct ary_grant *b);
 
 /* The grant of the caller's token: the one that GRANT narrows, or else GRANT (NULL is fine).
@@ -104,8 +106,11 @@ static inline const struct ary_grant *ary_grant_root(const struct ary_grant *gra
 	return grant != NULL && grant->parent != NULL ? grant->parent : grant;
 }
 
+/* Whether GRANT has expired. Once true, it stays true, even if the clock is set back. */
+bool ary_grant_has_expired(struct ary_grant *grant);
+
 /* Whether GRANT (NULL is fine) or its parent has been revoked by a reload, or has expired. Once
- * true, it stays true, even if the clock is set back. */
+ * true, it stays true. */
 bool ary_grant_is_revoked(struct ary_grant *grant);
 
 /* The name of GRANT's token. Empty if the caller has no token, or if GRANT is NULL. Returns

@@ -7,6 +7,7 @@
 
 #include "api/jwt/signature.h"
 #include "api/message/call.h"
+#include "api/message/date.h"
 #include "api/message/uri.h"
 #include "base/alloc.h"
 #include "base/number.h"
@@ -177,7 +178,8 @@ static const char *read_prefix(struct ary_token_line *line, struct ary_bytes tex
 		return text.size == 0 || is_word(text, "-") || ary_token_line_is_limit(text)
 			       ? "a jwt line needs a prefix, before its limits"
 			       : read_jwt_prefix(line, text);
-	/* As the last word, keys=5 is a prefix, as it was before there were limits. */
+	/* As the last word, keys=5 is a prefix, as it was before there were limits. In this
+	 * position, expires= always is a prefix, as it was before tokens could expire. */
 	if (has_limits && ary_token_line_is_limit(text))
 		return "a prefix must come before the limits; - stands for all keys";
 	if (!is_word(text, "-"))
@@ -219,18 +221,36 @@ static const char *read_limit(struct ary_token_line *line, struct ary_bytes word
 			       : "writes= takes a number from 1 to 1000000";
 	if (word.data[0] == '#')
 		return "a comment needs a line of its own";
-	return "after four words, only keys=N, value=SIZE and writes=N may follow, each once; a "
-	       "space in a prefix is written as %20";
+	return "after four words, only keys=N, value=SIZE and writes=N may follow, and "
+	       "expires=TIME, each once; a space in a prefix is written as %20";
+}
+
+/* Parses TEXT, the time after expires=, into LINE. Returns a message if it is invalid. */
+static const char *read_expiry(struct ary_token_line *line, struct ary_bytes text)
+{
+	uint64_t time_ms;
+
+	if (line->kind != ARY_LINE_TOKEN)
+		return "only a token can have expires=, not anyone or a jwt line";
+	if (!ary_date_parse_rfc3339(text, &time_ms) || time_ms > ARY_DATE_MS_MAX)
+		return "expires= takes a date in UTC, or a time such as 2027-04-05T12:00Z";
+	line->expires_ms = ary_max_u64(time_ms, 1);
+	return NULL;
 }
 
 /* Parses TEXT, the words after the prefix, into LINE. Returns a message if one is invalid. */
 static const char *read_limits(struct ary_token_line *line, struct ary_bytes text)
 {
+	const struct ary_bytes expires = ary_bytes_of(ARY_TOKEN_LINES_EXPIRES);
 	const char *fault = NULL;
 
 	line->limits = ARY_NO_LIMITS;
 	for (struct ary_bytes word = take_word(&text); word.size > 0 && fault == NULL;
 	     word = take_word(&text)) {
+		if (ary_bytes_start_with(word, expires) && line->expires_ms == 0) {
+			fault = read_expiry(line, ary_bytes_skip(word, expires.size));
+			continue;
+		}
 		fault = read_limit(line, word);
 		if (fault == NULL && line->permission > ARY_PERMISSION_WRITE)
 			fault = "limits need the permission write or admin";
@@ -403,6 +423,22 @@ static int compare_lines(const void *left, const void *right)
 	return order != 0 ? order : (a->number > b->number) - (a->number < b->number);
 }
 
+/* A token expires as a whole. If its sorted LINES disagree, nobody knows which time was meant. */
+static enum ary_status check_expiries(const struct ary_token_lines *lines, struct ary_error *err)
+{
+	for (size_t i = 1; i < lines->count; i++) {
+		const struct ary_token_line *line = &lines->items[i], *before = line - 1;
+
+		if (line->expires_ms != before->expires_ms && line->kind == before->kind &&
+		    ary_digests_equal(line->digest, before->digest))
+			return ary_fail(err, ARY_INVALID,
+					"line %" PRIu64 ": line %" PRIu64 " has the same token, so "
+					"both need the same expires=, after the prefix or a -",
+					line->number, before->number);
+	}
+	return ARY_OK;
+}
+
 enum ary_status ary_token_lines_parse(struct ary_bytes text, struct ary_token_lines *lines,
 				      struct ary_error *err)
 {
@@ -410,7 +446,7 @@ enum ary_status ary_token_lines_parse(struct ary_bytes text, struct ary_token_li
 
 	if (status == ARY_OK && lines->count > 0)
 		qsort(lines->items, lines->count, sizeof(lines->items[0]), compare_lines);
-	return status;
+	return status == ARY_OK ? check_expiries(lines, err) : status;
 }
 
 void ary_token_lines_release(struct ary_token_lines *lines)
@@ -442,32 +478,39 @@ void ary_token_line_summarize(const struct ary_token_line *line, struct ary_summ
 	ary_summary_append_number(&item, line->limits.keys_max);
 	ary_summary_append_number(&item, line->limits.value_bytes_max);
 	ary_summary_append_number(&item, line->writes_per_second);
+	/* A line that does not expire has the same summary in every release. */
+	if (line->expires_ms > 0)
+		ary_summary_append_number(&item, line->expires_ms);
 	ary_summary_add(summary, &item);
 }
 
 /* ---- Writing ---- */
 
-bool ary_tokens_append_line(struct ary_buf *out, struct ary_bytes name,
-			    enum ary_permission permission, const uint8_t *digest,
-			    struct ary_bytes prefix)
+bool ary_tokens_append_line(struct ary_buf *out, const struct ary_new_line *line)
 {
-	bool fits = ary_buf_printf(out, "%-8.*s %-5s ", (int)name.size, (const char *)name.data,
-				   ary_permission_name(permission));
+	bool fits = ary_buf_printf(out, "%-8.*s %-5s ", (int)line->name.size,
+				   (const char *)line->name.data,
+				   ary_permission_name(line->permission));
 	uint8_t digits[2 * ARY_SHA256_BYTES];
+	char date[ARY_DATE_RFC3339_BYTES];
 	struct ary_bytes word = ary_bytes_of("-");
 
-	if (digest != NULL) {
-		ary_format_hex((struct ary_bytes){digest, ARY_SHA256_BYTES}, digits);
+	if (line->digest != NULL) {
+		ary_format_hex((struct ary_bytes){line->digest, ARY_SHA256_BYTES}, digits);
 		word = (struct ary_bytes){digits, sizeof(digits)};
 	}
 	fits = fits && ary_buf_append(out, word);
-	if (prefix.size > 0)
-		fits = fits && ary_buf_append(out, ary_bytes_of(" "));
 	/* Escape the prefix `-`. The token file's parser refuses a lone `-` here, because sha256sum
 	 * prints one after a digest. */
-	if (ary_bytes_equal(prefix, ary_bytes_of("-")))
-		fits = fits && ary_buf_append(out, ary_bytes_of("%2D"));
-	else
-		fits = fits && ary_percent_encode(prefix, out);
+	if (is_word(line->prefix, "-"))
+		fits = fits && ary_buf_append(out, ary_bytes_of(" %2D"));
+	else if (line->prefix.size > 0)
+		fits = fits && ary_buf_append(out, ary_bytes_of(" ")) &&
+		       ary_percent_encode(line->prefix, out);
+	if (line->expires_ms > 0) {
+		ary_date_format_rfc3339(line->expires_ms, date);
+		fits = fits && ary_buf_printf(out, "%s " ARY_TOKEN_LINES_EXPIRES "%s",
+					      line->prefix.size > 0 ? "" : " -", date);
+	}
 	return fits && ary_buf_append(out, ary_bytes_of("\n"));
 }

@@ -12,6 +12,9 @@
 /* The error for a last line without a newline. */
 #define ARY_TOKEN_LINES_CUT "the newline at its end is missing, and maybe more"
 
+/* Begins the word with a token's expiry. */
+#define ARY_TOKEN_LINES_EXPIRES "expires="
+
 enum { ARY_ISSUER_NAME_BYTES_MAX = 64 };
 
 enum ary_line_kind { ARY_LINE_ANYONE, ARY_LINE_TOKEN, ARY_LINE_JWT, ARY_LINE_ISSUER };
@@ -30,6 +33,7 @@ struct ary_token_line {
 	struct ary_buf suffix;
 	struct ary_limits limits;
 	uint64_t writes_per_second; /* 0: none */
+	uint64_t expires_ms;	    /* TOKEN; 0: never */
 	/* ISSUER */
 	struct ary_key_location keys;
 	struct ary_bytes audience;

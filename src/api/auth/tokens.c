@@ -7,7 +7,9 @@
 #include "api/auth/issuers.h"
 #include "api/auth/token_lines.h"
 #include "api/auth/user_cache.h"
+#include "api/message/date.h"
 #include "base/alloc.h"
+#include "base/diag.h"
 #include "base/number.h"
 
 struct ary_tokens {
@@ -77,8 +79,8 @@ static void hash_grant(struct ary_sha2 *hash, const struct ary_grant *grant)
 	}
 }
 
-/* Adds the limits in LINES, and the issuers of TOKENS, to HASH. Adds nothing if there are none, so
- * that such a file has the same fingerprint in every release. */
+/* Adds the limits and expiries in LINES, and the issuers of TOKENS, to HASH. Adds nothing if there
+ * are none, so that such a file has the same fingerprint in every release. */
 static void hash_limits_and_issuers(struct ary_sha2 *hash, const struct ary_tokens *tokens,
 				    const struct ary_token_lines *lines)
 {
@@ -87,6 +89,7 @@ static void hash_limits_and_issuers(struct ary_sha2 *hash, const struct ary_toke
 
 	for (size_t i = 0; i < lines->count; i++)
 		has_any = has_any || lines->items[i].writes_per_second > 0 ||
+			  lines->items[i].expires_ms > 0 ||
 			  !ary_limits_equal(lines->items[i].limits, ARY_NO_LIMITS);
 	if (!has_any)
 		return;
@@ -146,6 +149,7 @@ static struct ary_grant *make_grant(const struct ary_token_line *lines, size_t c
 	       add_permissions(grant, lines, count);
 	if (fits && count > 0) {
 		memcpy(grant->digest, lines->digest, sizeof(grant->digest));
+		grant->expires_ms = lines->expires_ms;
 		fits = ary_buf_append(&grant->name, lines->name);
 	}
 	if (fits)
@@ -266,6 +270,10 @@ struct ary_grant *ary_tokens_find(const struct ary_tokens *tokens, const uint8_t
  * OLD, which so stays valid. If they differ, or SLOT is NULL, revokes OLD. */
 static void reuse_or_revoke(struct ary_grant *old, struct ary_grant **slot)
 {
+	if (slot != NULL && (*slot)->expires_ms == old->expires_ms) {
+		atomic_store(&(*slot)->has_expired, ary_grant_has_expired(old));
+		atomic_store(&(*slot)->logged_expiry, atomic_load(&old->logged_expiry));
+	}
 	if (slot == NULL || !ary_grant_equals(old, *slot)) {
 		atomic_store(&old->is_revoked, true);
 		return;
@@ -291,4 +299,57 @@ void ary_tokens_replace(struct ary_tokens *before, struct ary_tokens *next)
 		reuse_or_revoke(before->grants[i],
 				position < next->count ? &next->grants[position] : NULL);
 	}
+}
+
+/* ---- Expiry ---- */
+
+#define WARNING_MS (7 * ARY_DAY_MS)
+
+void ary_tokens_set_clock(struct ary_tokens *tokens, struct ary_env *env)
+{
+	for (size_t i = 0; i < tokens->count; i++)
+		tokens->grants[i]->clock = tokens->grants[i]->expires_ms > 0 ? env : NULL;
+}
+
+static enum ary_token_expiry find_expiry(struct ary_grant *grant)
+{
+	if (ary_grant_has_expired(grant))
+		return ARY_TOKEN_EXPIRED;
+	return grant->clock != NULL && ary_wall_ms(grant->clock) + WARNING_MS >= grant->expires_ms
+		       ? ARY_TOKEN_EXPIRING
+		       : ARY_TOKEN_LASTS;
+}
+
+size_t ary_tokens_count_expiry(const struct ary_tokens *tokens, enum ary_token_expiry expiry)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < tokens->count; i++)
+		count += find_expiry(tokens->grants[i]) == expiry;
+	return count;
+}
+
+bool ary_tokens_log_expiries(const struct ary_tokens *tokens)
+{
+	char date[ARY_DATE_RFC3339_BYTES];
+	bool has_any_expired = false;
+
+	for (size_t i = 0; i < tokens->count; i++) {
+		struct ary_grant *grant = tokens->grants[i];
+		enum ary_token_expiry expiry = find_expiry(grant);
+		bool has_expired = expiry == ARY_TOKEN_EXPIRED;
+
+		if (atomic_load(&grant->logged_expiry) == (int)expiry)
+			continue;
+		atomic_store(&grant->logged_expiry, (int)expiry);
+		if (expiry == ARY_TOKEN_LASTS)
+			continue;
+		has_any_expired = has_any_expired || has_expired;
+		ary_date_format_rfc3339(grant->expires_ms, date);
+		ary_diag(ARY_DIAG_WARN, has_expired ? "token_expired" : "token_expiring",
+			 "name=%.*s expires=%s hint=\"give its clients a new token, and delete its "
+			 "lines from the token file\"",
+			 (int)grant->name.size, (const char *)grant->name.data, date);
+	}
+	return has_any_expired;
 }

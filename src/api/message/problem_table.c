@@ -108,7 +108,8 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 		"Send ?ttl=TIME, or an object with the members to change; null removes a member."},
 	[ARY_PROBLEM_TOKEN_REQUIRED] = {
 		"token-required", 401, 0, "Token required",
-		"The server runs with --tokens, and the request has no token, or an unknown one.",
+		"The server runs with --tokens, and the request has no token, or an unknown or "
+		"expired one.",
 		"Send a token, as 'Authorization: Bearer TOKEN' or as the password of HTTP Basic."},
 	[ARY_PROBLEM_NOT_ALLOWED] = {
 		"not-allowed", 403, 0, "Not allowed",

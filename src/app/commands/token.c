@@ -6,6 +6,7 @@
 #include "api/auth/issuers.h"
 #include "api/auth/token_lines.h"
 #include "api/auth/tokens.h"
+#include "api/message/date.h"
 #include "app/command.h"
 #include "app/options/console.h"
 #include "app/serve/token_file.h"
@@ -21,6 +22,7 @@ enum { TOKEN_BYTES = 32, FIRST_PREFIX = 2, ADD_TRIES = 5 };
 struct token {
 	struct ary_bytes name;
 	enum ary_permission permission;
+	uint64_t expires_ms;   /* 0: never */
 	struct ary_buf secret; /* empty for `anyone` */
 	struct ary_buf lines;
 };
@@ -43,18 +45,39 @@ static const char *find_doubt(const char *prefix, bool is_alone)
 	if (ary_token_line_is_limit(ary_bytes_of(prefix)))
 		return "a limit such as keys=1 is no PREFIX; append it to the token's line in the "
 		       "file";
+	if (ary_bytes_start_with(ary_bytes_of(prefix), ary_bytes_of(ARY_TOKEN_LINES_EXPIRES)))
+		return "expires= is no PREFIX; use --expires";
 	if (is_alone || prefix[size - 1] == '/' || prefix[size - 1] == ':')
 		return NULL;
 	return "of several prefixes, each must end with / or a colon. One with spaces needs "
 	       "quotes: 'two words/'. For any other prefix, copy the token's line in the file";
 }
 
+/* Reads TEXT, the value of --expires, into TOKEN. Returns a message if it is wrong. */
+static const char *read_expiry(struct ary_bytes text, struct token *token)
+{
+	uint64_t now_ms = ary_wall_ms(ary_env_posix());
+	uint64_t seconds;
+
+	if (is_anyone(token))
+		return "anyone has no token that could expire";
+	if (ary_parse_duration(text, 1000, &seconds))
+		token->expires_ms = now_ms + ary_min_u64(seconds, ARY_DATE_MS_MAX) * 1000;
+	else if (!ary_date_parse_rfc3339(text, &token->expires_ms))
+		return "--expires takes a time such as 90d, a date in UTC, or a time with Z or its "
+		       "offset, such as 2027-04-05T14:30+02:00";
+	return token->expires_ms > now_ms && token->expires_ms <= ARY_DATE_MS_MAX
+		       ? NULL
+		       : "--expires must be in the future, and before the year 10000";
+}
+
 /* Reads the arguments into TOKEN. Returns a message if they are wrong. */
 static const char *read_arguments(const struct ary_config *config, struct token *token)
 {
 	bool is_alone = config->argument_count == FIRST_PREFIX + 1;
+	bool expires = config->is_set[ARY_OPTION_token_expires];
 	/* Scripts rely on this form, in which any word is a prefix. */
-	bool takes_any = is_alone && !config->is_set[ARY_OPTION_add_to];
+	bool takes_any = is_alone && !expires && !config->is_set[ARY_OPTION_add_to];
 
 	token->name = ary_bytes_of(config->arguments[0]);
 	if (!ary_tokens_is_name(token->name))
@@ -70,7 +93,7 @@ static const char *read_arguments(const struct ary_config *config, struct token 
 		if (doubt != NULL)
 			return doubt;
 	}
-	return NULL;
+	return expires ? read_expiry(ary_bytes_of(config->token_expires), token) : NULL;
 }
 
 /* ---- Making the token ---- */
@@ -91,14 +114,16 @@ static enum ary_status make_lines(const struct ary_config *config, struct token 
 				  struct ary_error *err)
 {
 	uint8_t digest[ARY_SHA256_BYTES];
+	struct ary_new_line line = {.name = token->name,
+				    .permission = token->permission,
+				    .digest = is_anyone(token) ? NULL : digest,
+				    .expires_ms = token->expires_ms};
 	size_t i = FIRST_PREFIX;
 
 	ary_sha256(ary_buf_view(&token->secret), digest);
 	do {
-		const char *prefix = i < config->argument_count ? config->arguments[i] : "";
-
-		if (!ary_tokens_append_line(&token->lines, token->name, token->permission,
-					    is_anyone(token) ? NULL : digest, ary_bytes_of(prefix)))
+		line.prefix = ary_bytes_of(i < config->argument_count ? config->arguments[i] : "");
+		if (!ary_tokens_append_line(&token->lines, &line))
 			return ary_fail(err, ARY_NO_MEMORY, "out of memory");
 	} while (++i < config->argument_count);
 	return ARY_OK;

@@ -65,6 +65,18 @@ static size_t size_of(const struct ary_file_contents *contents)
 	return size;
 }
 
+/* Waits WAIT_MS. Returns false if the watcher is stopping. */
+static bool pause_for(struct ary_file_watcher *watcher, uint64_t wait_ms)
+{
+	ary_mutex_lock(&watcher->lock);
+	while (!watcher->is_stopping &&
+	       ary_cond_wait_ms(&watcher->stop_cond, &watcher->lock, wait_ms))
+		continue;
+	bool is_stopping = watcher->is_stopping;
+	ary_mutex_unlock(&watcher->lock);
+	return !is_stopping;
+}
+
 /* Waits WAIT_MS, and reads the files into *OUT (owned). Returns false, with nothing in *OUT, if the
  * watcher is stopping or a file cannot be read. */
 static bool poll_files(struct ary_file_watcher *watcher, uint64_t wait_ms,
@@ -72,13 +84,7 @@ static bool poll_files(struct ary_file_watcher *watcher, uint64_t wait_ms,
 {
 	struct ary_error err;
 
-	ary_mutex_lock(&watcher->lock);
-	while (!watcher->is_stopping &&
-	       ary_cond_wait_ms(&watcher->stop_cond, &watcher->lock, wait_ms))
-		continue;
-	bool is_stopping = watcher->is_stopping;
-	ary_mutex_unlock(&watcher->lock);
-	if (is_stopping)
+	if (!pause_for(watcher, wait_ms))
 		return false;
 	bool was_unreadable = watcher->is_unreadable;
 	watcher->is_unreadable = read_files(watcher, out, &err) != ARY_OK;
@@ -146,6 +152,15 @@ static void run(void *context)
 	}
 }
 
+/* For files that can be read only once. */
+static void run_without_reads(void *context)
+{
+	struct ary_file_watcher *watcher = context;
+
+	while (pause_for(watcher, POLL_MS))
+		watcher->listener.on_poll(watcher->listener.context, NULL);
+}
+
 /* ---- Open, start and close ---- */
 
 enum ary_status ary_file_watcher_open(struct ary_file_watcher *watcher,
@@ -176,14 +191,16 @@ enum ary_status ary_file_watcher_start(struct ary_file_watcher *watcher,
 				       const struct ary_file_listener *listener,
 				       struct ary_error *err)
 {
+	bool can_poll = are_repeatable(watcher);
 	enum ary_status status;
 
-	if (!are_repeatable(watcher))
+	if (!can_poll && listener->on_poll == NULL)
 		return ARY_OK;
 	watcher->listener = *listener;
 	ary_mutex_init(&watcher->lock);
 	ary_cond_init(&watcher->stop_cond);
-	status = ary_thread_start(&watcher->thread, listener->thread, run, watcher, err);
+	status = ary_thread_start(&watcher->thread, listener->thread,
+				  can_poll ? run : run_without_reads, watcher, err);
 	watcher->is_running = status == ARY_OK;
 	if (status != ARY_OK) {
 		ary_cond_release(&watcher->stop_cond);

@@ -62,8 +62,9 @@ ARY_MUST_CHECK enum ary_status ary_file_watcher_open(struct ary_file_watcher *wa
 						     const char *const paths[ARY_WATCHED_FILES_MAX],
 						     struct ary_error *err);
 
-/* Starts the thread that polls the files and calls LISTENER for each change. Does nothing if one of
- * the files can be read only once, such as a pipe. Fails with BUSY if no thread can be started. */
+/* Starts the thread that polls the files and calls LISTENER for each change. If one of the files
+ * can be read only once, such as a pipe, only `on_poll` is called. Fails with BUSY if no thread can
+ * be started. */
 ARY_MUST_CHECK enum ary_status ary_file_watcher_start(struct ary_file_watcher *watcher,
 						      const struct ary_file_listener *listener,
 						      struct ary_error *err);

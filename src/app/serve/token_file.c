@@ -24,6 +24,25 @@ static void check_grants(void *context)
 	ary_server_check_grants(file->server);
 }
 
+/* Gives TOKENS (taken) to the API. */
+static void set_tokens_locked(struct ary_token_file *file, struct ary_tokens *tokens)
+{
+	file->applied = tokens;
+	ary_api_set_tokens(file->api, tokens);
+}
+
+/* Nothing else wakes an idle stream when its token expires. */
+static void check_expiries(void *context, const struct ary_error *failure)
+{
+	struct ary_token_file *file = context;
+
+	(void)failure;
+	ary_mutex_lock(&file->lock);
+	if (ary_tokens_log_expiries(file->applied))
+		check_grants(file);
+	ary_mutex_unlock(&file->lock);
+}
+
 /* Builds the tokens again after a JWK set has changed. */
 static bool apply_keys_locked(void *context)
 {
@@ -35,7 +54,7 @@ static bool apply_keys_locked(void *context)
 		ary_diag_failure(ARY_DIAG_ERROR, "jwks_refused", &err);
 		return false;
 	}
-	ary_api_set_tokens(file->api, tokens);
+	set_tokens_locked(file, tokens);
 	check_grants(file);
 	return true;
 }
@@ -99,7 +118,7 @@ static bool reload(void *context, const struct ary_file_contents *contents)
 	if (status == ARY_OK) {
 		size_t count = ary_tokens_count(tokens);
 
-		ary_api_set_tokens(file->api, tokens);
+		set_tokens_locked(file, tokens);
 		check_grants(file);
 		log_loaded(file, count);
 	}
@@ -152,14 +171,15 @@ void ary_token_file_apply(struct ary_token_file *file, struct ary_api *api)
 {
 	log_loaded(file, ary_tokens_count(file->tokens));
 	file->api = api;
-	ary_api_set_tokens(api, file->tokens);
+	set_tokens_locked(file, file->tokens);
 	file->tokens = NULL;
 }
 
 enum ary_status ary_token_file_watch(struct ary_token_file *file, struct ary_server *server,
 				     struct ary_error *err)
 {
-	const struct ary_file_listener listener = {"tokens", "tokens_not_read", reload, file, NULL};
+	const struct ary_file_listener listener = {"tokens", "tokens_not_read", reload, file,
+						   check_expiries};
 	enum ary_status status;
 
 	file->server = server;

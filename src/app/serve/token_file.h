@@ -16,7 +16,8 @@
 /* The file of --tokens, which is reloaded when it changes. All fields are private. */
 struct ary_token_file {
 	struct ary_file_watcher watcher;
-	struct ary_tokens *tokens; /* owned; NULL once the API has taken them */
+	struct ary_tokens *tokens;	  /* owned; NULL once the API has taken them */
+	const struct ary_tokens *applied; /* borrowed from the API; guarded by `lock` */
 	struct ary_api *api;
 	struct ary_server *server;
 	bool is_open;
@@ -36,8 +37,8 @@ ARY_MUST_CHECK enum ary_status ary_token_file_open(struct ary_token_file *file, 
 void ary_token_file_apply(struct ary_token_file *file, struct ary_api *api);
 
 /* Starts watching the file, and passes each change to the API and SERVER (borrowed until close). A
- * file that can be read only once, such as a pipe, is not watched. Fails with BUSY if no thread can
- * be started. */
+ * file that can be read only once, such as a pipe, is not read again. Also logs the tokens that
+ * expire, and ends their streams. Fails with BUSY if no thread can be started. */
 ARY_MUST_CHECK enum ary_status ary_token_file_watch(struct ary_token_file *file,
 						    struct ary_server *server,
 						    struct ary_error *err);

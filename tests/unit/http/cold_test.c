@@ -347,8 +347,9 @@ static void allow(const char *prefix)
 	struct ary_tokens *tokens = NULL;
 	struct ary_buf text = {0};
 
-	assert_true(ary_tokens_append_line(&text, ary_bytes_of("anyone"), ARY_PERMISSION_READ, NULL,
-					   ary_bytes_of(prefix)));
+	assert_true(ary_tokens_append_line(&text, &(struct ary_new_line){ary_bytes_of("anyone"),
+									 ARY_PERMISSION_READ, NULL,
+									 ary_bytes_of(prefix), 0}));
 	assert_int_equal(ary_tokens_parse(ary_buf_view(&text), &tokens, NULL), ARY_OK);
 	ary_buf_release(&text);
 	ary_api_set_tokens(service.api, tokens);

@@ -35,9 +35,10 @@ static struct ary_tokens *tokens_of(const struct line *lines, size_t count)
 		if (lines[i].token != NULL)
 			ary_sha256(ary_bytes_of(lines[i].token), digest);
 		assert_true(ary_tokens_append_line(
-			&text, ary_bytes_of(lines[i].token != NULL ? "t" : "anyone"),
-			lines[i].permission, lines[i].token != NULL ? digest : NULL,
-			ary_bytes_of(lines[i].prefix)));
+			&text, &(struct ary_new_line){
+				       ary_bytes_of(lines[i].token != NULL ? "t" : "anyone"),
+				       lines[i].permission, lines[i].token != NULL ? digest : NULL,
+				       ary_bytes_of(lines[i].prefix), 0}));
 	}
 	assert_int_equal(ary_tokens_parse(ary_buf_view(&text), &tokens, NULL), ARY_OK);
 	ary_buf_release(&text);

@@ -21,8 +21,10 @@ static void add_line(struct ary_buf *text, const char *name, enum ary_permission
 
 	if (token != NULL)
 		ary_sha256(ary_bytes_of(token), digest);
-	assert_true(ary_tokens_append_line(text, ary_bytes_of(name), permission,
-					   token != NULL ? digest : NULL, ary_bytes_of(prefix)));
+	assert_true(
+		ary_tokens_append_line(text, &(struct ary_new_line){ary_bytes_of(name), permission,
+								    token != NULL ? digest : NULL,
+								    ary_bytes_of(prefix), 0}));
 }
 
 static struct ary_tokens *parse(const struct ary_buf *text)

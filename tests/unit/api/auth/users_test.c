@@ -75,9 +75,11 @@ TEST(jwt_listed_in_the_token_file_authenticates_as_a_static_token)
 	ary_sha256(ary_bytes_skip(ary_bytes_of(bearer(jwt_for("ann"), field)), strlen("Bearer ")),
 		   digest);
 	API_EXPECT(*state, {"GET", "/whoami", 200, "\"app.ann\"", AUTH, field});
-	assert_true(ary_tokens_append_line(&text, ary_bytes_of("issuer"), ARY_PERMISSION_READ,
-					   digest, ary_bytes_of("")) &&
-		    ary_buf_printf(&text, "%s", LINES) && ary_buf_append_nul(&text));
+	assert_true(
+		ary_tokens_append_line(&text, &(struct ary_new_line){ary_bytes_of("issuer"),
+								     ARY_PERMISSION_READ, digest,
+								     ary_bytes_of(""), 0}) &&
+		ary_buf_printf(&text, "%s", LINES) && ary_buf_append_nul(&text));
 	set_tokens(*state, (const char *)text.data, JWT_SECRET_SET);
 	API_EXPECT(*state, {"GET", "/whoami", 200, "{\"name\":\"issuer\",\"stats\"", AUTH, field});
 	set_tokens(*state, "", "");
