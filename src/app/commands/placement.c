@@ -67,9 +67,8 @@ static bool check_routes(const struct ary_topology *topology, struct ary_shard_c
 		if (status == ARY_OK || status == ARY_INVALID)
 			continue;
 		is_fine = false;
-		ary_warn("%s; so its route for '%s' does not work. Check the network and its "
-			 "--tls-ca. If the "
-			 "other shard has another address there, use places --set %" PRIu64 " URL",
+		ary_warn("%s; so its route for '%s' does not work. If the other shard has "
+			 "another address there, use places --set %" PRIu64 " URL",
 			 err.text, (const char *)route->prefix.data, topology->shards[other]->id);
 	}
 	return is_fine;

@@ -13,6 +13,7 @@
 #include "base/etag.h"
 #include "base/number.h"
 #include "http/upstream/dial.h"
+#include "http/upstream/trust.h"
 #include "net/socket.h"
 
 enum {
@@ -382,9 +383,8 @@ static enum ary_status map_curl_error(const struct ary_transfer *transfer, CURLc
 		if (ary_endpoint_check_tls_files(transfer->server->config, &why) != ARY_OK)
 			return ary_fail(err, ARY_IO, "%s", why.text);
 	}
-	/* CACERT_BADFILE: the system has no CA certificates, or --tls-ca names no valid file. */
-	if (code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE)
-		return ary_fail(err, ARY_IO, "%s; --tls-ca FILE trusts other certificates", reason);
+	if (ary_trust_explain(code, reason, "--tls-ca", err))
+		return ARY_IO;
 	if (code == CURLE_ABORTED_BY_CALLBACK)
 		reason = "the connection was closed";
 	if (transfer->was_stopped)
@@ -408,6 +408,28 @@ bool ary_transfer_broke_off(const struct ary_transfer *transfer)
 {
 	return transfer->result == CURLE_RECV_ERROR || transfer->result == CURLE_PARTIAL_FILE ||
 	       transfer->result == CURLE_GOT_NOTHING;
+}
+
+/* Whether a reverse proxy may have refused plain HTTP on its TLS port. nginx replies 400 with a
+ * page, and HAProxy closes the new connection. Aryavarth itself names the cause. */
+static bool may_need_tls(const struct ary_transfer *transfer)
+{
+	long new_connections = 0;
+
+	if (ary_trust_is_needed(transfer->server->url.base))
+		return false;
+	if (transfer->status != 0)
+		return transfer->status == 400 && !transfer->reply.is_known;
+	curl_easy_getinfo(transfer->curl, CURLINFO_NUM_CONNECTS, &new_connections);
+	return new_connections > 0 && ary_transfer_broke_off(transfer);
+}
+
+static void suggest_https(struct ary_error *err)
+{
+	size_t size = strlen(err->text);
+
+	snprintf(err->text + size, sizeof(err->text) - size,
+		 "; if this port speaks HTTPS, write https://");
 }
 
 /* Turns libcurl's result and the HTTP status into the status of the transfer. */
@@ -434,6 +456,8 @@ static enum ary_status finish(struct ary_transfer *transfer, struct ary_error *e
 		err->os_errno = (int)os_errno;
 	if (ary_transfer_has_timed_out(transfer))
 		err->os_errno = ETIMEDOUT;
+	if (status != ARY_OK && may_need_tls(transfer))
+		suggest_https(err);
 	if (status != ARY_OK)
 		ary_error_wrap(err, status, "%.100s", transfer->server->url.base);
 	if (status == ARY_UNCERTAIN)

@@ -422,6 +422,8 @@ void ary_upstream_handle_event(struct ary_upstream_loop *loop, const struct ary_
 static void complete(const struct ary_upstream_handle *handle, CURLcode code)
 {
 	struct ary_upstream_transfer *transfer = handle->transfer;
+	const char *reason = handle->reason[0] ? handle->reason : curl_easy_strerror(code);
+	struct ary_error why;
 
 	if (transfer->must_restart)
 		restart(transfer);
@@ -429,11 +431,12 @@ static void complete(const struct ary_upstream_handle *handle, CURLcode code)
 		ary_upstream_transfer_end(transfer, ARY_OK, NULL);
 	else if (transfer->lacks_room)
 		ary_upstream_transfer_end(transfer, ARY_NO_MEMORY, "no memory for the response");
+	else if (ary_trust_explain(code, reason, "serve --tls-ca", &why))
+		ary_upstream_transfer_end(transfer, ARY_IO, why.text);
 	else
 		ary_upstream_transfer_end(transfer,
 					  code == CURLE_OUT_OF_MEMORY ? ARY_NO_MEMORY : ARY_IO,
-					  handle->reason[0] ? handle->reason
-							    : curl_easy_strerror(code));
+					  reason);
 }
 
 static void poll_lookups(struct ary_upstream_loop *loop)

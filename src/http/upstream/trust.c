@@ -2,6 +2,7 @@
 #include "http/upstream/trust.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "env/input.h"
 #include "env/variable.h"
@@ -55,4 +56,33 @@ bool ary_trust_set_system(CURL *curl)
 	/* A libcurl that was built without a CA file finds the CAs in another way. */
 	curl_easy_getinfo(curl, CURLINFO_CAINFO, &built_in);
 	return built_in == NULL || has_contents(built_in) || set_fallback(curl);
+}
+
+/* ---- Why a server was not trusted ---- */
+
+/* The faults that no other CA mends. libcurl has one code for all faults of a certificate, and
+ * CURLINFO_SSL_VERIFYRESULT differs with its TLS library. So the words of its message decide. */
+static const struct {
+	const char *words;
+	const char *explanation;
+} FAULTS[] = {
+	{"subject name", "the certificate is for another host name; use that name in the URL"},
+	{"has expired", "the certificate or its CA has expired; renew it, or correct the clock"},
+	{"not yet valid", "the certificate or its CA is not yet valid; check the clock"},
+};
+
+bool ary_trust_explain(CURLcode code, const char *reason, const char *ca_option,
+		       struct ary_error *err)
+{
+	/* CACERT_BADFILE: the system has no CA certificates, or CA_OPTION names no valid file. */
+	if (code != CURLE_PEER_FAILED_VERIFICATION && code != CURLE_SSL_CACERT_BADFILE)
+		return false;
+	for (size_t i = 0; i < sizeof(FAULTS) / sizeof(FAULTS[0]); i++) {
+		if (strstr(reason, FAULTS[i].words) != NULL) {
+			(void)ary_fail(err, ARY_IO, "%s", FAULTS[i].explanation);
+			return true;
+		}
+	}
+	(void)ary_fail(err, ARY_IO, "%s; %s FILE trusts other certificates", reason, ca_option);
+	return true;
 }

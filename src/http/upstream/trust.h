@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Tells libcurl which CAs verify a server, for the proxy, for commands and for JWK sets.
+/* Tells libcurl which CAs verify a server, for the proxy, for commands and for JWK sets. Also
+ * explains why a server was not trusted.
  *
  * Of private CAs, libcurl gets the text, not the name of their file. It reuses a connection or a
  * TLS session only for the same text, so a withdrawn CA counts for neither. Given a name, libcurl
@@ -13,6 +14,7 @@
 
 #include "base/attr.h"
 #include "base/bytes.h"
+#include "base/status.h"
 
 /* Whether a request to URL uses TLS. */
 static inline bool ary_trust_is_needed(const char *url)
@@ -35,5 +37,10 @@ ARY_MUST_CHECK static inline bool ary_trust_set(CURL *curl, const struct ary_buf
 	curl_easy_setopt(curl, CURLOPT_CAPATH, (const char *)NULL);
 	return curl_easy_setopt(curl, CURLOPT_CAINFO_BLOB, &blob) == CURLE_OK;
 }
+
+/* Whether libcurl's CODE means that the server's certificate was refused. If so, writes the cause
+ * and its remedy to ERR. REASON is libcurl's message, and CA_OPTION the option for other CAs. */
+bool ary_trust_explain(CURLcode code, const char *reason, const char *ca_option,
+		       struct ary_error *err);
 
 #endif
