@@ -17,7 +17,7 @@ void ary_finalize_note_client(const struct ary_exchanges *shared, struct ary_htt
 	if (shared->access_log == NULL)
 		return;
 	for (size_t i = 0; i < head->field_count; i++)
-		if (ary_bytes_are_caseless(head->fields[i].name, "X-Forwarded-For"))
+		if (head->fields[i].id == ARY_FIELD_X_FORWARDED_FOR)
 			forwarded = head->fields[i].value;
 	ary_client_address_get(fd, forwarded, request->client);
 }

@@ -16,6 +16,7 @@
 #include "api/message/route.h"
 #include "api/message/uri.h"
 #include "base/base64.h"
+#include "base/diag.h"
 #include "store/core/scan_prefixes.h"
 
 /* ---- Permission checks ---- */
@@ -234,6 +235,31 @@ static enum ary_step admit_token(struct ary_api *api, struct ary_call *call, str
 	return step;
 }
 
+/* The headers by which a reverse proxy shows itself. */
+static const uint64_t proxy_fields =
+	ARY_FIELD_BIT(ARY_FIELD_FORWARDED) | ARY_FIELD_BIT(ARY_FIELD_VIA) |
+	ARY_FIELD_BIT(ARY_FIELD_X_FORWARDED_FOR) | ARY_FIELD_BIT(ARY_FIELD_X_FORWARDED_HOST) |
+	ARY_FIELD_BIT(ARY_FIELD_X_FORWARDED_PROTO) | ARY_FIELD_BIT(ARY_FIELD_X_REAL_IP);
+
+/* Warns once if CALL came through a reverse proxy. Without tokens, only the address and client
+ * certificates protect the store, and a proxy lends both to all of its clients.
+ *
+ * Another shard copies these headers from its client, whom that shard has already judged. The port
+ * for probes serves no keys. */
+static void warn_of_proxy(struct ary_api *api, const struct ary_call *call)
+{
+	if (!ary_call_has_any(call, proxy_fields) ||
+	    ary_call_has(call, ARY_FIELD_ARYAVARTH_PASSES) || call->is_for_probes)
+		return;
+	/* The load keeps later requests from writing to memory that all threads share. */
+	if (atomic_load(&api->has_warned_of_proxy) ||
+	    atomic_exchange(&api->has_warned_of_proxy, true))
+		return;
+	ary_diag(ARY_DIAG_WARN, "proxy_without_tokens", "hint=\"%s\"",
+		 "a request came through a proxy, and anyone who can reach that proxy can read "
+		 "and change everything; add --tokens FILE, unless the proxy requires a login");
+}
+
 enum ary_step ary_access_authenticate(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_buf storage = {0};
@@ -242,8 +268,10 @@ enum ary_step ary_access_authenticate(struct ary_api *api, struct ary_call *call
 	enum ary_status status;
 	enum ary_step step;
 
-	if (!atomic_load_explicit(&api->has_tokens, memory_order_acquire))
+	if (!atomic_load_explicit(&api->has_tokens, memory_order_acquire)) {
+		warn_of_proxy(api, call);
 		return ARY_STEP_GO_ON;
+	}
 	if (!ary_call_has(call, ARY_FIELD_AUTHORIZATION))
 		return attach_grant(call, find_grant(api, NULL, &issuers));
 	if (ary_call_field_count(call, ARY_FIELD_AUTHORIZATION) > 1)

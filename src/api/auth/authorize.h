@@ -40,7 +40,8 @@ ARY_MUST_CHECK enum ary_status ary_access_read_token(struct ary_bytes field, boo
 
 /* Authenticates the caller, and sets call->grant. Returns RESPOND if the token is refused (401), or
  * cannot be checked (503). Returns PARK if a JWT must wait for call->awaited_keys. After that wait,
- * drop the reference, and call this again. The grant is not yet narrowed (proxy_access.h). */
+ * drop the reference, and call this again. The grant is not yet narrowed (proxy_access.h).
+ * A server without tokens admits everybody, and warns of the first request through a proxy. */
 enum ary_step ary_access_authenticate(struct ary_api *api, struct ary_call *call);
 
 /* Returns the WWW-Authenticate value for a 401 to CALL. The challenge is Basic only for a browser

@@ -63,6 +63,7 @@ struct ary_api {
 	uint64_t started_monotonic_ms;
 	uint64_t started_ms;	/* the server's start time, by the wall clock */
 	atomic_bool has_tokens; /* false: authorization is off */
+	atomic_bool has_warned_of_proxy;
 	struct ary_mutex tokens_lock;
 	struct ary_tokens *tokens;	     /* owned */
 	struct ary_hash_secret token_secret; /* for the cache of users; set before `has_tokens` */

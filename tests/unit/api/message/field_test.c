@@ -28,6 +28,7 @@ static const struct {
 	{"Content-Range", ARY_FIELD_CONTENT_RANGE},
 	{"Content-Type", ARY_FIELD_CONTENT_TYPE},
 	{"Expect", ARY_FIELD_EXPECT},
+	{"Forwarded", ARY_FIELD_FORWARDED},
 	{"Host", ARY_FIELD_HOST},
 	{"If-Match", ARY_FIELD_IF_MATCH},
 	{"If-Modified-Since", ARY_FIELD_IF_MODIFIED_SINCE},
@@ -43,10 +44,14 @@ static const struct {
 	{"Sec-Fetch-Site", ARY_FIELD_SEC_FETCH_SITE},
 	{"Transfer-Encoding", ARY_FIELD_TRANSFER_ENCODING},
 	{"Aryavarth-TTL", ARY_FIELD_TTL},
+	{"Via", ARY_FIELD_VIA},
 	{"Want-Content-Digest", ARY_FIELD_WANT_CONTENT_DIGEST},
 	{"Want-Repr-Digest", ARY_FIELD_WANT_REPR_DIGEST},
+	{"X-Forwarded-For", ARY_FIELD_X_FORWARDED_FOR},
+	{"X-Forwarded-Host", ARY_FIELD_X_FORWARDED_HOST},
 	{"X-Forwarded-Prefix", ARY_FIELD_X_FORWARDED_PREFIX},
 	{"X-Forwarded-Proto", ARY_FIELD_X_FORWARDED_PROTO},
+	{"X-Real-IP", ARY_FIELD_X_REAL_IP},
 	{"X-Request-Id", ARY_FIELD_X_REQUEST_ID},
 };
 
