@@ -177,7 +177,7 @@ TEST(close_ends_the_group_commit_delay_and_commits_the_pending_write)
 /* They would not be in its group. */
 TEST(group_commit_after_upload_parts_does_not_wait_for_more_writes)
 {
-	static const uint8_t part[4] = "part";
+	static const uint8_t part[] = {'p', 'a', 'r', 't'};
 
 	store.options.part_bytes = sizeof(part);
 	store_test_open(&store);
