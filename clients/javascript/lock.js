@@ -13,8 +13,8 @@ import {encode} from './values.js'
 const SAFE_SHARE = 0.9
 const POLL_SECONDS = 20
 
-/** Node 18 has no global `crypto`. The ID must be unique, but is not a secret. */
-const newId = () => globalThis.crypto?.randomUUID?.() ??
+/** A page on `http://` has no `randomUUID`. The ID must be unique, but is not a secret. */
+const newId = () => crypto.randomUUID?.() ??
   [Date.now(), Math.random(), Math.random()].map(number => number.toString(36)).join('')
 
 export class Lock {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// What differs between the `fetch` of Node, Bun, Deno and Cloudflare's workerd.
+// What differs between Node, Bun, Deno and Cloudflare's workerd, above all in their `fetch`.
 
 /** @typedef {import('./client.js').Fetch} Fetch */
 /**
@@ -25,6 +25,9 @@ const isDeno = 'Deno' in globalThis
 export const isWorkerd = 'WebSocketPair' in globalThis
 /** Node reads the stream of a body only when it has a connection. */
 export const readsBodyEarly = isBun || isDeno || isWorkerd
+/** Only Node has it. An `import` would fail in other runtimes, and in their bundlers. */
+export const nodeZlib =
+  isBun || isDeno || isWorkerd ? undefined : globalThis.process?.getBuiltinModule?.('node:zlib')
 
 /** @type {['code' | 'syscall' | 'message', RegExp, Verdict][]} The first match counts. */
 const VERDICTS = [

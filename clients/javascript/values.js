@@ -2,6 +2,7 @@
 // Encodes and decodes values: text as text, bytes as bytes, the rest as JSON.
 import {DecodeError} from './errors.js'
 import {SURROGATE} from './keys.js'
+import {nodeZlib} from './runtime.js'
 
 /** @typedef {import('./client.js').Format} Format */
 
@@ -20,15 +21,11 @@ const COMPRESSED_CHUNK_BYTES = 8192
 /** @param {unknown} value Returns a name such as Map, also for a value of another realm. */
 const classOf = value => Object.prototype.toString.call(value).slice(8, -1)
 
-/** Node 18's JSON has no exact integers. So they pass through it as strings with a random tag. */
-const newTag = () => `number${Math.random().toString(36).slice(2)}:`
-
 /** @param {unknown} value As JSON.stringify, but with BigInt. Throws where content gets lost. */
 export function stringify(value) {
-  const tag = newTag()
   const text = JSON.stringify(value, function (name, plain) {
     const original = this[name]
-    if (typeof original === 'bigint') return tag + original
+    if (typeof original === 'bigint') return JSON.rawJSON(String(original))
     const isLost = typeof plain === 'number' ? !Number.isFinite(plain)
       : typeof plain === 'object' && !['Object', 'Array', 'Null'].includes(classOf(plain))
     if (isLost || ArrayBuffer.isView(original)) {
@@ -37,21 +34,22 @@ export function stringify(value) {
     }
     // Without an exponent, a large float would be read as an integer.
     const isLarge = Number.isInteger(plain) && !Number.isSafeInteger(plain)
-    return isLarge ? tag + plain.toExponential() : plain
+    return isLarge ? JSON.rawJSON(plain.toExponential()) : plain
   })
   if (text === undefined) throw new TypeError(`a value cannot be of the type ${typeof value}`)
-  return text.includes(tag) ? text.replace(new RegExp(`"${tag}([^"]+)"`, 'g'), '$1') : text
+  return text
 }
 
 /**
- * As JSON.parse, but an integer beyond 2^53 becomes a BigInt.
+ * As JSON.parse, but an integer beyond 2^53 becomes a BigInt. It passes through JSON.parse as a
+ * string with a random tag.
  * @param {string} text
  * @param {number} digitsMax of such an integer
  */
 function parse(text, digitsMax) {
   if (!/(?:^|[\s,:[-])\d{16}/.test(text)) return JSON.parse(text)
   JSON.parse(text) // The tags would make some wrong texts right.
-  const tag = newTag()
+  const tag = `number${Math.random().toString(36).slice(2)}:`
   let isInString = false
   let tagged = ''
   let scanned = 0
@@ -149,13 +147,16 @@ export function decode(bytes, type, as, isBounded) {
 
 const tooLargeToDecode = () => new DecodeError("the value is too large to decode; use as: 'bytes'")
 
+/** @param {Uint8Array} bytes may be a Buffer */
+const viewOf = bytes => new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length)
+
 /**
  * @param {Uint8Array} bytes
  * @param {'gzip' | 'deflate'} format
  * @param {number} sizeMax
  * @returns {Promise<Uint8Array | undefined>} undefined beyond SIZEMAX. Damaged data stays as it is.
  */
-async function inflate(bytes, format, sizeMax) {
+async function inflateWithStream(bytes, format, sizeMax) {
   const {readable, writable} = new DecompressionStream(format)
   const reader = readable.getReader()
   const writer = writable.getWriter()
@@ -170,14 +171,27 @@ async function inflate(bytes, format, sizeMax) {
     for (let size = 0; size <= sizeMax;) {
       const {value, done} = await reader.read()
       if (done) return concat(chunks)
-      // Node's chunks are Buffers.
-      chunks.push(new Uint8Array(value.buffer, value.byteOffset, value.length))
+      chunks.push(viewOf(value))
       size += value.length
     }
   } catch {
     return bytes
   }
   reader.cancel().catch(() => {})
+}
+
+/**
+ * Node's DecompressionStream refuses a second member of gzip, which Node's fetch inflates.
+ * @type {typeof inflateWithStream}
+ */
+function inflate(bytes, format, sizeMax) {
+  const run = format === 'gzip' ? nodeZlib?.gunzip : nodeZlib?.inflate
+  if (!run) return inflateWithStream(bytes, format, sizeMax)
+  const options = sizeMax < Infinity ? {maxOutputLength: sizeMax} : {}
+  return new Promise(resolve => run(bytes, options, (/** @type {any} */ error, plain) => {
+    if (error) resolve(error.code === 'ERR_BUFFER_TOO_LARGE' ? undefined : bytes)
+    else resolve(concat([viewOf(plain)]))
+  }))
 }
 
 /**

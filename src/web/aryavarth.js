@@ -2,13 +2,10 @@
 // The keys of an Aryavarth server in a web page: a live copy, and writes that wait for the server.
 // Undefined is the value of a key that is not there. The build appends values.js and module/*.js.
 export async function open({url = import.meta.url.replace(/[^/]*$/, ''), ...options} = {}) {
-  webCrypto ??= (await import(/* webpackIgnore: true */ /* @vite-ignore */ NODE_CRYPTO)).webcrypto
   PAGE ??= newName()
   return new Store({url, ...options}).enter()
 }
 
-const NODE_CRYPTO = 'node:crypto' // Bundlers for browsers would try to resolve a literal.
-let webCrypto = globalThis.crypto // Node 18 lacks the global.
 let PAGE // the name of this page, from the first open() on
 
 const encodeValue = value => ({body: bodyOf(value)})
@@ -20,7 +17,7 @@ let lastName = {ms: 0, count: 0}
 function newName() {
   const ms = Math.max(Date.now(), lastName.ms)
   lastName = {ms, count: ms === lastName.ms ? lastName.count + 1 : 0}
-  const random = [...webCrypto.getRandomValues(new Uint32Array(4))].map(n => n.toString(36))
+  const random = [...crypto.getRandomValues(new Uint32Array(4))].map(n => n.toString(36))
   return [ms.toString(36), lastName.count.toString(36).padStart(4, '0'), ...random].join('')
 }
 

@@ -7,14 +7,13 @@
 import assert from 'node:assert/strict'
 import {execFileSync, spawn} from 'node:child_process'
 import {
-  createHash, createPublicKey, generateKeyPairSync, randomBytes, sign as signBytes, webcrypto
+  createHash, createPublicKey, generateKeyPairSync, randomBytes, sign as signBytes
 } from 'node:crypto'
 import {once} from 'node:events'
 import {renameSync, writeFileSync} from 'node:fs'
 import {createRequire} from 'node:module'
 import {folder, freePort, program, until} from './browse/servers.mjs'
 
-globalThis.crypto ??= webcrypto // Node 18 lacks the global
 const jose = await import(createRequire(`${process.env.NPM_MODULES}/`).resolve('jose'))
 const DEADLINE_MS = 120000
 

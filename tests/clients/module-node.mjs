@@ -69,9 +69,8 @@ const shows = (store, ...values) => until(values, () => `${valuesOf(store)}` ===
 const hasStatus = (store, status) => until(status, () => store.status === status)
 
 const cases = {
-  async 'a script without the global crypto, as in Node 18, writes and exits after close()'() {
-    const script = `delete globalThis.crypto
-      const {open} = await import(${JSON.stringify(modulePath)})
+  async 'a script writes, and exits after close()'() {
+    const script = `const {open} = await import(${JSON.stringify(modulePath)})
       const store = await open({url: '${server.url}', prefix: 'script/', token: 'for-anna'})
       await store.add('script/', 'done')
       await store.present('script/~')
@@ -243,14 +242,15 @@ const cases = {
     let token = () => jwtOf('brief', {exp: Math.ceil(Date.now() / 1000) + 2})
     const store = await openStore('users/{sub}/', () => token())
     token = user.token
+    const opened = user.watches().length // On a busy host, the first one gets a 401.
     // The server looks at the token when it has something to send.
     await until('the next watch', async () => {
       await server.put('users/brief/n', 'before')
-      return user.watches().length > 1
+      return user.watches().length > opened
     })
     await server.put('users/brief/n', 'after')
     await shows(store, 'after')
-    assert.match(user.watches()[1].url, /&after=\d+/)
+    assert.match(user.watches()[opened].url, /&after=\d+/)
   },
 
   async 'a token with other groups shows their keys'() {

@@ -33,11 +33,10 @@ function changeOf(event) {
 /**
  * Yields the changes in each chunk of an event stream.
  * @param {Response} reply
- * @param {AbortSignal} signal cancels the body: Node 18's fetch forgets its own signal after a GC
  */
-async function* readChanges({body}, signal) {
+async function* readChanges({body}) {
   if (!body) return
-  const text = body.pipeThrough(new TextDecoderStream(), {signal}).getReader()
+  const text = body.pipeThrough(new TextDecoderStream()).getReader()
   for (let rest = '', part; !(part = await within(text.read())).done; ) {
     const lines = (rest + part.value).split('\n')
     rest = lines.pop() ?? ''
@@ -106,7 +105,7 @@ class Watch {
     const options = {headers: {Accept: type}, signal: request.signal}
     this.#signal.addEventListener('abort', abort)
     try {
-      yield* readChanges(await within(this.#host.ask(path, options)), request.signal)
+      yield* readChanges(await within(this.#host.ask(path, options)))
     } finally {
       this.#signal.removeEventListener('abort', abort)
       abort()

@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: MIT
 // A mock OpenID Connect provider on loopback: discovery, the code flow with PKCE, rotating refresh
 // tokens and logout. Whoever types a name is that user. npm's jose signs the tokens.
-import {createHash, randomUUID, webcrypto} from 'node:crypto'
+import {createHash, randomUUID} from 'node:crypto'
 import {once} from 'node:events'
 import http from 'node:http'
 import {createRequire} from 'node:module'
 import {text} from 'node:stream/consumers'
 
-globalThis.crypto ??= webcrypto // Node 18 lacks the global
 const jose = await import(createRequire(`${process.env.NPM_DIR}/`).resolve('jose'))
 const {privateKey, publicKey} = await jose.generateKeyPair('RS256')
 export const jwks = {keys: [{...(await jose.exportJWK(publicKey)), kid: 'first', use: 'sig'}]}

@@ -1,13 +1,10 @@
 // SPDX-License-Identifier: MIT
 // What providers.mjs and its two providers share.
-import {webcrypto} from 'node:crypto'
 import {once} from 'node:events'
 import {readFileSync} from 'node:fs'
 import http from 'node:http'
 import {createRequire} from 'node:module'
 import {freePort} from './servers.mjs'
-
-globalThis.crypto ??= webcrypto // Node 18 lacks the global
 
 export const importPackage = name => import(createRequire(`${process.env.NPM_DIR}/`).resolve(name))
 export const read = path => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8')
