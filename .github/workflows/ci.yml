@@ -20,8 +20,13 @@ jobs:
       # because an overlay cannot lie on another one.
       options: --privileged --init --tmpfs /dev/shm:exec,size=6g --volume /var/lib/containers
     steps:
-      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git
+      - run: | # Node.js needs libatomic1
+          apt-get update
+          apt-get install -y --no-install-recommends ca-certificates git libatomic1
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0 # the upgrade builds earlier releases
+      - uses: actions/setup-node@v7
+        with:
+          node-version: 26
       - run: git config --global --add safe.directory "$PWD" && bash .ci/run

@@ -17,11 +17,16 @@ jobs:
       # The builds make mounts. Images need a volume, because an overlay cannot lie on another one.
       options: --privileged --init --volume /var/lib/containers
     steps:
-      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git
+      - run: | # Node.js needs libatomic1
+          apt-get update
+          apt-get install -y --no-install-recommends ca-certificates git libatomic1
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0 # the Debian package's version counts the commits
           persist-credentials: false
+      - uses: actions/setup-node@v7
+        with:
+          node-version: 26
       - run: git config --global --add safe.directory '*' && script/release
       - uses: actions/upload-artifact@v4
         with:

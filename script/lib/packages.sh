@@ -103,10 +103,22 @@ need_packages() {
 	in_turn "$root/script/bootstrap" install_packages "${missing[@]}"
 }
 
+# Whether the PATH has Node.js 26 or later, with its npm.
+has_node() {
+	[[ $(node --version 2>/dev/null) =~ ^v([0-9]+) ]] && ((BASH_REMATCH[1] >= 26)) &&
+		command -v npm >/dev/null
+}
+
+# Ends the script without such a Node.js. Debian's is too old, so apt cannot help.
+need_node() {
+	has_node || die "this needs Node.js 26 or later with npm, and found" \
+		"$(node --version 2>/dev/null || echo none); install it from https://nodejs.org"
+}
+
 # need_npm_packages SOURCE TARGET: installs the packages of SOURCE/package-lock.json in the folder
 # TARGET, unless they are there.
 need_npm_packages() {
-	command -v npm >/dev/null || need_packages npm || return
+	need_node
 	mkdir -p "$2" && in_turn "$2" install_npm_packages "$@"
 }
 

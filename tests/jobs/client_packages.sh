@@ -77,17 +77,11 @@ add_frameworks() {
 	cp "$root"/tests/jobs/client_packages/* tarball
 }
 
-# As in Jest and in Node before 20.19, `require` takes no ES module here.
-loads_in_commonjs() {
-	local flag=--no-experimental-require-module
-	node $flag -e '' 2>/dev/null || flag=--
-	node $flag tarball/both_ways.cjs
-}
-
-# compiles FILE OPTION...
+# compiles PACKAGE FILE OPTION...: with the TypeScript of that npm package.
 compiles() {
-	"$tools/node_modules/.bin/tsc" --strict --noEmit --lib es2022 --target es2022 --types node \
-		--typeRoots "$tools/node_modules/@types" --skipDefaultLibCheck "${@:2}" "tarball/$1"
+	"$tools/node_modules/$1/bin/tsc" --strict --noEmit --lib es2022 --target es2022 \
+		--types node --typeRoots "$tools/node_modules/@types" --skipDefaultLibCheck \
+		"${@:3}" "tarball/$2"
 }
 
 need_packages git mypy python3-httpx python3-pip &&
@@ -105,15 +99,19 @@ check "the tarball and the git URL install the same files" \
 	diff -r {tarball,npm-git}/node_modules/aryavarth
 check "the module is the server's" has_served_module
 add_frameworks
-check "CommonJS loads the package" loads_in_commonjs
+# As in Jest, `require` takes no ES module here.
+check "CommonJS loads the package" node --no-require-module tarball/both_ways.cjs
 check "the converter refuses what it cannot convert" node tarball/converter.mjs "$root"
 cp "$libraries/javascript_types.mts" tarball/uses.mts
-check "TypeScript knows the types" compiles uses.mts --module nodenext
+check "TypeScript knows the types" compiles typescript uses.mts --module nodenext
 for options in commonjs node16 'esnext --moduleResolution bundler'; do
 	# shellcheck disable=SC2086 # several words
 	check "TypeScript finds each part with --module $options" \
-		compiles parts.ts --skipLibCheck --module $options
+		compiles typescript parts.ts --skipLibCheck --module $options
 done
+# With this option, TypeScript 5 ignores `exports` and reads `typesVersions`.
+check "TypeScript 5 finds each part with --module commonjs" \
+	compiles typescript5 parts.ts --skipLibCheck --module commonjs
 
 check "the wheel runs the examples" try_pip pip-wheel "$wheel"
 check "pip's git URL runs the examples" try_pip pip-git "$url#subdirectory=clients/python"

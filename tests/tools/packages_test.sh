@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: the scripts wait while another program holds a lock of apt or dpkg, finish an
 # installation that was interrupted, and show apt's progress, or else why it failed.
+# They refuse an old Node.js.
 # Tier: plain
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
@@ -86,4 +87,21 @@ check "dpkg configures what was unpacked" grep -qx 'dpkg --configure -a' calls
 echo 'half-installed gcc' >states
 install 0 jq
 check "a package that was unpacked in part comes again" grep -q -e '--reinstall gcc$' calls
+
+# need_node_with VERSION: runs need_node with such a Node.js, or with none.
+need_node_with() {
+	printf '#!/bin/sh\n%s\n' "[ -n '$1' ] && echo $1" >bin/node
+	cp bin/sleep bin/npm
+	chmod +x bin/node
+	# shellcheck disable=SC2016 # for that shell
+	PATH=$work/bin:$PATH bash -c '. "$0/script/lib/common.sh"; need_node' "$top" 2>err
+}
+
+for version in v26.0.0 v100.1.0; do
+	check "Node.js $version is accepted" need_node_with $version
+done
+for version in v25.9.0 v8.0.0 ''; do
+	need_node_with "$version" && fail "Node.js '$version' is accepted"
+	check "the refusal names both versions" grep -q "Node.js 26 .*found ${version:-none};" err
+done
 finish

@@ -7,7 +7,7 @@
 # Which command shows that a package is there.
 declare -A command_of=([nginx]=nginx [redis-server]=redis-server [webdis]=webdis
 	[etcd-server]=etcd [valgrind]=valgrind [openssl]=openssl [e2fsprogs]=mkfs.ext4 [iproute2]=ip
-	[nftables]=nft [nodejs]=node)
+	[nftables]=nft)
 server_packages='nginx redis-server webdis etcd-server'
 policy=/usr/sbin/policy-rc.d
 made_policy=no
@@ -19,6 +19,8 @@ is_installed() {
 		pkg-config --exists fuse3
 	elif [[ $1 = libnghttp2-dev ]]; then
 		pkg-config --exists libnghttp2
+	elif [[ $1 = 'Node.js 26' ]]; then
+		has_node
 	elif [[ $1 = python3-* ]]; then
 		/usr/bin/python3 -c "import $(tr - _ <<<"${1#python3-}")" 2>/dev/null
 	else

@@ -4,7 +4,7 @@
 # The clients for JavaScript and Python: what a `get` costs beside the bare HTTP library, and
 # what Django's calls with many keys cost beside those of its backend for Redis.
 
-packages_of[clients]='nodejs python3-httpx redis-server'
+packages_of[clients]='python3-httpx redis-server'
 client_key=session/42
 client_rounds_factor=3
 client_python=(env "PYTHONPATH=$root/clients/python" /usr/bin/python3 -B)
@@ -52,7 +52,7 @@ measure_django() {
 
 section_clients() {
 	local name value
-	can_have 'the section' nodejs python3-httpx || return 0
+	can_have 'the section' 'Node.js 26' python3-httpx || return 0
 	printf -v value '{"user":"ann","cart":[17,42],"note":"%s"}' "$(printf 'x%.0s' {1..61})"
 	for name in first second third; do
 		begin_ours "$name" "${program_of[aryavarth]}"

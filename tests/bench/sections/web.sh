@@ -3,7 +3,7 @@
 # shellcheck disable=SC2034,SC2154 # the parts set variables for each other
 # A web app with many users: page loads, and many pages that come back online at once.
 
-packages_of[web]='python3-cryptography nodejs'
+packages_of[web]=python3-cryptography
 web_rounds_max=3
 loads_a_turn=20
 
@@ -50,7 +50,7 @@ take_return_turn() {
 section_web() {
 	local rounds=$((rounds < web_rounds_max ? rounds : web_rounds_max)) name
 	local pages=$((keys / 1000)) users=$((keys / keys_of_user))
-	can_have 'the section' python3-cryptography nodejs || return 0
+	can_have 'the section' python3-cryptography 'Node.js 26' || return 0
 	make_users RS256 $((pages + rounds * loads_a_turn))
 	start_ours --tokens "$work/RS256.tokens" --compact-stale-bytes 0 --connections-max 4000
 	for name in "${ours[@]}"; do

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Promise: the adapter passes Keyv's own test suite.
 // Tier: a real server, from adapters.py.
-// The suite takes its test runner as an argument. Vitest needs native code and Node 20.
+// The suite takes its test runner as an argument. Vitest needs native code.
 import assert from 'node:assert/strict'
 import {afterEach, beforeEach, describe, it} from 'node:test'
 import {keyvApiTests, keyvIteratorTests, keyvNamespaceTest, keyvValueTests} from '@keyv/test-suite'

@@ -198,10 +198,14 @@ for (const [version, Keyv] of [[5, Keyv5], [6, Keyv6]]) {
     {namespace, throwOnErrors: true, useKeyPrefix: false, checkExpired: false})
 
   test(`Keyv ${version}: the server gets the TTL, and never uses its default`, async () => {
-    for (const [ms, hours] of [[2 * HOUR + 0.5, 2], [undefined], [0], [Infinity], [2 ** 53]]) {
+    for (const [ms, hours] of [[2 * HOUR + 0.5, 2], [undefined], [Infinity], [2 ** 53]]) {
       await open('ttl').set('k', 1, ms)
       assert.equal(await hoursLeft('keyv/ttl:k'), hours)
     }
+    // A TTL of 0 means "for ever" to Keyv 5, and "expired" to Keyv 6.3.
+    await open('ttl').set('k', 1, 0)
+    if (version === 5) assert.equal(await hoursLeft('keyv/ttl:k'), undefined)
+    else assert.equal(await kv.entry('keyv/ttl:k'), undefined)
   })
 
   test(`Keyv ${version}: a TTL ends to the millisecond`, async () => {
