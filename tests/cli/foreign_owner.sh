@@ -52,6 +52,9 @@ echo '{"cmd":"Set","key":"key","value":"1"}' >lines
 writes imported import --dir imported lines
 writes salvaged salvage roots salvaged
 writes backups backup --dir roots backups
+rm backups/.lock
+writes backups restore --continue --dir successor backups
+check "the folder has a note" test -s backups/continued
 expect 0 backup --dir restored roots-own
 equals "what root does not own in its backup" "$(find roots-own ! -uid 0)" ''
 

@@ -7,28 +7,12 @@
 #include <string.h>
 
 #include "app/backup/manifest.h"
+#include "fuzz/checksums.h"
 #include "fuzz/fuzz.h"
 #include "lib/sim/env.h"
-#include "log/record.h"
 
 const char fuzz_name[] = "manifest";
 const unsigned long fuzz_runs = 20000;
-
-static void add_checksums(struct ary_bytes rest, struct ary_buf *out)
-{
-	while (rest.size > 0) {
-		struct ary_bytes line = ary_bytes_cut(rest, '\n', &rest);
-		bool is_raw = ary_bytes_start_with(line, ary_bytes_of("!"));
-		size_t start = out->size;
-
-		ARY_CHECK(ary_buf_append(out, is_raw ? ary_bytes_skip(line, 1) : line) &&
-			  ary_buf_reserve(out, ARY_RECORD_TRAILER_BYTES));
-		if (!is_raw)
-			out->size = (size_t)(ary_record_put_trailer(out->data + out->size,
-								    out->data + start) -
-					     out->data);
-	}
-}
 
 /* Reads TEXT as a manifest into OUT. */
 static enum ary_status parse(struct ary_bytes text, struct ary_backup_manifest *out)
@@ -131,7 +115,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct ary_backup_manifest manifest = {.count = 0};
 	struct ary_buf text = {.size = 0};
 
-	add_checksums((struct ary_bytes){data, size}, &text);
+	fuzz_add_checksums((struct ary_bytes){data, size}, &text);
 	if (parse(ary_buf_view(&text), &manifest) == ARY_OK) {
 		(void)ary_backup_shard_was_at(manifest.shards, "a:8080", true);
 		check_round_trip(&manifest);
