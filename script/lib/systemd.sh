@@ -63,6 +63,13 @@ inside() {
 		DEBIAN_FRONTEND=noninteractive "$@"
 }
 
+# quietly COMMAND...: shows its output only if it fails. The output stays in the log.
+quietly() {
+	"$@" >"$roots/$system_name.log" 2>&1 && return
+	tail -n 30 "$roots/$system_name.log"
+	return 1
+}
+
 # eventually COMMAND...: repeats it until it succeeds, for two minutes at most.
 eventually() {
 	local end=$((SECONDS + 120))

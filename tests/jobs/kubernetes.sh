@@ -213,8 +213,6 @@ if [ "${ARYAVARTH_CASES-}" = all ]; then
 	# As fsGroup does at each mount.
 	chmod -R g+rwX backup
 	check "the CronJob saves both shards" back_up
-	# The CronJob's folder is now /backup/2.
-	mv backup/1 backup/old && ln -s 2 backup/1
 	follow Restore 1
 	follow Restore 3
 	follow Restore 4
@@ -232,7 +230,7 @@ if [ "${ARYAVARTH_CASES-}" = all ]; then
 		! is_ready $pod || fail "$pod is in its Service without data"
 	done
 	# shellcheck disable=SC2153,SC2154 # the page sets them
-	check "both shards are restored" admin aryavarth-restore restore /backup/2 "$A" "$B"
+	check "both shards are restored" admin aryavarth-restore restore /backup/1 "$A" "$B"
 	check "the first shard proxies to the second" pod_has_value 0
 fi
 
