@@ -124,7 +124,8 @@ static void expect_decoded(struct ary_gunzip *decoder, struct ary_bytes frame,
 
 TEST(frames_of_all_sizes_and_limits_decode_at_once_and_form_one_member)
 {
-	static const size_t sizes[] = {1, 0, 8191, 8192, 65534, 65535, 65536, 131070, 131071, 200000};
+	static const size_t sizes[] = {1,     0,     8191,   8192,   65534,
+				       65535, 65536, 131070, 131071, 200000};
 	static const size_t limits[] = {0, 8192, 65535, 140000, LARGE_BYTES};
 	enum { SIZES = sizeof(sizes) / sizeof(sizes[0]), LIMITS = 5 };
 	struct ary_gunzip *decoder = ary_gunzip_open();
