@@ -9,6 +9,7 @@ import {runInThisContext} from 'node:vm'
 import {importPackage, listen, read, recipesOf, send} from './providers-lib.mjs'
 
 const {default: Provider} = await importPackage('oidc-provider')
+const {createMemoryAdapter} = await importPackage('oidc-provider/lib/adapters/memory_adapter.js')
 
 const LOGIN = `<!doctype html><link rel="icon" href="data:,">
   <form method="post"><input name="user" aria-label="User"><button>Continue</button></form>`
@@ -88,11 +89,13 @@ export async function start(serverUrl) {
       .replaceAll('http://127.0.0.1:8080', serverUrl)
   const {url: origin} = await listen((request, reply) => serveNotesApp(request, reply, localize))
 
-  // oidc-provider reads its keys once, so a rotation is a new instance. The sessions stay.
+  // oidc-provider reads its keys once, so a rotation is a new instance. The instances share one
+  // adapter, so that the sessions stay.
+  const adapter = createMemoryAdapter()
   const keys = []
   async function rotate() {
     keys.unshift(await newKey())
-    provider = new Provider(url, configuration(origin, keys))
+    provider = new Provider(url, {...configuration(origin, keys), adapter})
   }
   await rotate()
 
