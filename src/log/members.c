@@ -106,7 +106,7 @@ enum ary_status ary_members_read(struct ary_bytes text, struct ary_members *out,
 {
 	struct ary_fields fields = {.err = err};
 	struct ary_members members = {.count = 0};
-	json_t *root;
+	json_t *root = NULL;
 	size_t size;
 
 	enum ary_status status = ary_fields_parse_first(text, &fields, &root, &size);

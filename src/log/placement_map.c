@@ -292,7 +292,7 @@ enum ary_status ary_placement_map_read(struct ary_bytes text, struct ary_placeme
 {
 	struct ary_placement_map map = {.count = 0};
 	struct ary_fields fields = {.err = err, .scratch = &map.text};
-	json_t *root;
+	json_t *root = NULL;
 	size_t size;
 	enum ary_status status = ary_fields_parse_first(text, &fields, &root, &size);
 
