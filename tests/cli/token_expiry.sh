@@ -10,7 +10,7 @@
 
 cd "$work" || exit 1
 
-for when in soon 0 2020-01-01 2100-01-01T12:00 9999999w; do
+for when in soon 0s 90 2020-01-01 2100-01-01T12:00 9999999w; do
 	expect 2 token --expires $when web read
 	assert_stdout ''
 done

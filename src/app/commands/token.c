@@ -61,7 +61,11 @@ static const char *read_expiry(struct ary_bytes text, struct token *token)
 
 	if (is_anyone(token))
 		return "anyone has no token that could expire";
-	if (ary_parse_duration(text, 1000, &seconds))
+	const bool is_duration = ary_parse_duration(text, 1000, &seconds);
+	/* Elsewhere a bare number means seconds. Here, people mean days. */
+	if (is_duration && text.data[text.size - 1] >= '0' && text.data[text.size - 1] <= '9')
+		return "--expires needs a unit, such as 90d or 12h";
+	if (is_duration)
 		token->expires_ms = now_ms + ary_min_u64(seconds, ARY_DATE_MS_MAX) * 1000;
 	else if (!ary_date_parse_rfc3339(text, &token->expires_ms))
 		return "--expires takes a time such as 90d, a date in UTC, or a time with Z or its "
