@@ -187,6 +187,7 @@ static bool suggest(const struct ary_backup_folder *folder, size_t first,
 		ary_warn("the last intact state before the damage is from %s; to get it, "
 			 "restore --at %" PRIu64 " %s/%s",
 			 date, search.found.seq, folder->path, folder->files[i].name);
+		ary_warn("keep your other options, such as --dir and --continue");
 		return true;
 	}
 	return false;

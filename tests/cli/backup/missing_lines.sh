@@ -48,6 +48,7 @@ refused '8p' 'were added'
 
 # ---- The advice, and a state before the damage ----
 refused 5d 'are missing'
+assert_stderr 'keep your other options'
 hint=$(sed -n 's/.*to get it, restore //p' err)
 # shellcheck disable=SC2086 # the words of the advice
 restores 'a b' $hint
