@@ -2,6 +2,8 @@
 """Stands in for nodes that are ready, but are lost between a write and its reply:
     mute_nodes.py HOST PORT...
 Prints the method and the path of each write."""
+import contextlib
+import os
 import sys
 import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
@@ -10,6 +12,11 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 class Node(BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
 
+    def handle(self) -> None:
+        # Health checks end with a reset. Its traceback would get between the printed lines.
+        with contextlib.suppress(ConnectionError):
+            super().handle()
+
     def reply(self) -> None:
         self.send_response_only(200)
         self.send_header("Content-Length", "0")
@@ -17,7 +24,7 @@ class Node(BaseHTTPRequestHandler):
 
     def swallow(self) -> None:
         self.rfile.read(int(self.headers.get("Content-Length", "0")))
-        print(self.command, self.path, flush=True)
+        os.write(sys.stdout.fileno(), f"{self.command} {self.path}\n".encode())
         self.close_connection = True
 
     do_GET = do_HEAD = reply
