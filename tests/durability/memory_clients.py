@@ -47,7 +47,11 @@ def expect_lock_and_write_get_in(node):
 
 def waiters(site):
     node = site.node("node", *SMALL).serve()
-    clients = wait(node, 750)
+    clients = wait(node, 700)
+    # A connection is charged in full until its request is read, and 16 are accepted at once. So
+    # close to the limit, the clients come one by one.
+    for _ in range(50):
+        clients += wait(node, 1)
     expect_equal(refusals(node, "waiter"), 0)
     clients += wait(node, 249)
     wait_for("waiters are refused", lambda: refusals(node, "waiter"))
