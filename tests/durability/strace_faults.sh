@@ -34,13 +34,14 @@ export LSAN_OPTIONS=detect_leaks=0
 # disk, the look for more behind the end of a file, the name of WATERMARK, the lock of the folder
 # beside that of LOCK, NODE, without which a new store has no number yet, and the removal of caches
 # that nobody reads. A command that only reads does without OPTIONS, and any without TIMELINES. The
-# look at a file before it is closed or removed only decides whether it is freed in steps.
+# look at a file before it is closed or removed only decides whether it is freed in steps. A
+# compaction that cannot create the folder of the history warns, and drops that history.
 exit_table='
 openat                  EIO,ENOSPC,EINTR+       0,3  0,3  0,3
 newfstatat,fstat,statx  EIO,ENOSPC,EINTR+       0,3  0,3  0,3
 getdents64,fcntl        EIO,ENOSPC,EINTR+       3    3    3
 flock                   EIO,ENOSPC,EINTR+       0,3  0,3  0,3
-mkdir,mkdirat           EIO,ENOSPC,EINTR+       -    3    -
+mkdir,mkdirat           EIO,ENOSPC,EINTR+       -    3    0
 renameat                EIO,ENOSPC,EINTR+       -    0    3
 unlinkat                EIO,ENOSPC,EINTR+       0,3  0,3  0,3
 ftruncate               EIO,ENOSPC,EINTR+       0,3  0,3  0,3
@@ -72,6 +73,7 @@ pwrite64                      ENOSPC                 200     201,507     204,507
 fdatasync                     EIO,ENOSPC,EINTR,EINTR+ 200     201,500,503 204,500,503 200,500,503 3
 fsync                         EIO,ENOSPC,EINTR,EINTR+ 200     201,503     204,503     200,503     3
 openat,newfstatat,fstat,statx EINTR                  200     201         204         200         0
+mkdirat                       EIO,ENOSPC,EINTR,EINTR+ 200     201         204         200         0
 renameat,unlinkat             EINTR                  200     201         204         200         0
 pread64,pwrite64              EINTR                  200     201         204         200         0
 preadv2                       EIO,ENOSPC,EINTR,EINTR+,ZERO 200 201       204         200         0
