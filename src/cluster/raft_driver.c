@@ -14,7 +14,7 @@
 #include "cluster/invariants.h"
 #include "store/feed/feed.h"
 #include "store/raftlog/raft_log.h"
-#include "store/space/room.h"
+#include "store/space/admission.h"
 
 enum {
 	/* How long the leader waits for a quorum while no voter makes progress with a group commit.
@@ -209,7 +209,7 @@ static enum ary_status receive(struct ary_cluster *cluster, struct ary_inbound_m
 		return ARY_OK;
 	/* With a full disk, treat the message as a heartbeat. The node catches up when it has room
 	 * again. */
-	if (message->count > 0 && !ary_room_make_for_entries(store, inbound->lines.size))
+	if (message->count > 0 && !ary_space_admit_entries(store, inbound->lines.size))
 		message->count = 0;
 	if (message->count == 0)
 		message->members = NULL;

@@ -28,15 +28,14 @@ static const uint64_t LAGGING_TAG = UINT64_MAX;
  * report's n-th member. */
 static const uint64_t SKIPPED_TAG = UINT64_MAX - 1;
 
-/* On the leader: returns why writes are stalled, or ARY_STALL_NONE. STORE must be open. */
-static enum ary_cluster_stall find_stall(struct ary_cluster *cluster, struct ary_store *store,
-					 uint64_t now_ms)
+/* On the leader: returns why writes are stalled, or ARY_STALL_NONE. */
+static enum ary_cluster_stall find_stall(struct ary_cluster *cluster, uint64_t now_ms)
 {
 	uint64_t since_ms = atomic_load(&cluster->uncommitted_ms);
 	struct ary_view view;
 
 	ary_cluster_view(cluster, &view);
-	if (ary_store_ready(store, NULL) == ARY_NO_SPACE)
+	if ((view.full >> cluster->options.peers.self & 1) != 0)
 		return ARY_STALL_LEADER_FULL;
 	bool is_waiting = since_ms != 0 && now_ms >= since_ms + COMMIT_MS_MAX;
 	return is_waiting || 2 * view.writable_voters <= view.voter_count ? ARY_STALL_NO_QUORUM
@@ -50,11 +49,10 @@ static enum ary_cluster_stall find_stall(struct ary_cluster *cluster, struct ary
 static bool put_stall(struct ary_cluster *cluster, const struct ary_view *view, uint64_t now_ms,
 		      struct ary_buf *frame)
 {
-	struct ary_store *store = atomic_load(&cluster->store);
 	/* The first pair is (0, reason of the stall). It cannot be mistaken for a member's (id,
 	 * seq) pair, because no member has the id 0. */
 	bool fits = ary_wire_put_number(frame, 0) &&
-		    ary_wire_put_number(frame, find_stall(cluster, store, now_ms));
+		    ary_wire_put_number(frame, find_stall(cluster, now_ms));
 
 	for (size_t peer = 0; fits && peer < ARY_PEERS_MAX; peer++) {
 		/* List the followers with a full disk. The leader is left out, because the stall
@@ -394,8 +392,7 @@ void ary_cluster_describe(struct ary_cluster *cluster, struct ary_cluster_state 
 	const struct ary_progress *progress = &cluster->progress;
 	uint64_t now_ms = ary_monotonic_ms(cluster->options.env);
 	struct ary_store *store = ary_cluster_enter(cluster);
-	enum ary_cluster_stall own = store != NULL ? find_stall(cluster, store, now_ms)
-						   : ARY_STALL_NONE;
+	enum ary_cluster_stall own = store != NULL ? find_stall(cluster, now_ms) : ARY_STALL_NONE;
 	bool is_hung = store != NULL && ary_store_is_hung(store);
 	size_t member_peers[ARY_MEMBERS_MAX] = {0};
 

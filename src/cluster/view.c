@@ -7,7 +7,7 @@
 #include "base/number.h"
 #include "cluster/cluster_private.h"
 #include "store/raftlog/raft_log.h"
-#include "store/space/room.h"
+#include "store/space/admission.h"
 
 static void report_leader(const struct ary_cluster *cluster, const struct ary_view *view)
 {
@@ -60,7 +60,8 @@ static void check_disk(struct ary_cluster *cluster, size_t peer, struct ary_view
 	const struct ary_follower_reply *reply = &cluster->replies[peer];
 	uint64_t silent_ms = silent_ms_max(cluster);
 	bool is_self = peer == cluster->options.peers.self;
-	bool is_full = is_self ? !ary_room_is_left(atomic_load(&cluster->store))
+	bool is_full = is_self ? ary_space_ask_cached(atomic_load(&cluster->store)) ==
+					 ARY_SPACE_FULL
 			       : view->is_leader && reply->is_full;
 	bool is_responsive = is_self ||
 			     reply->heard_ms + silent_ms > ary_monotonic_ms(cluster->options.env);

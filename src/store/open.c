@@ -35,7 +35,7 @@
 #include "store/recovery/recover.h"
 #include "store/recovery/scrub.h"
 #include "store/recovery/snapshot.h"
-#include "store/space/space.h"
+#include "store/space/admission.h"
 #include "store/timeline/timeline.h"
 #include "store/watchdog/watchdog.h"
 
@@ -91,14 +91,14 @@ static struct ary_store *new_store(const struct ary_store_options *options)
 	struct ary_store *store = ARY_NEW(struct ary_store);
 	store->options = *options;
 	store->callbacks = (struct ary_store_callbacks){
-		.consider_compaction = ary_compactor_consider,
+		.consider_compaction = ary_trigger_consider,
 		.wake_compactor = ary_compactor_wake,
 		.give_up_snapshot = ary_snapshot_disable,
 		.drop_key_indexes = ary_key_index_builder_drop_all,
 		.count_archive = ary_archive_count_bytes,
 		.yield_archive = ary_archive_yield,
 		.count_reclaimable = ary_trigger_count_reclaimable,
-		.hasten_compaction = ary_compactor_hasten,
+		.hasten_compaction = ary_trigger_hasten,
 	};
 	ary_rwlock_init(&store->batch_lock);
 	ary_segment_table_init(&store->segments);
@@ -112,7 +112,7 @@ static struct ary_store *new_store(const struct ary_store_options *options)
 	ary_mutex_init(&store->visibility.lock);
 	store->committer.raft_log = ary_raft_log_create();
 	store->placements = ary_placements_state_create();
-	store->space = ary_space_create(options);
+	store->space = ary_space_create();
 	store->archive = ary_archive_table_create();
 	store->history = ary_history_worker_create();
 	store->scrubber = ary_scrubber_create();
@@ -212,6 +212,7 @@ static enum ary_status open_store(const struct ary_store_options *options, bool 
 	store->recovery_ms = (ary_monotonic_ns(options->env) - start_ns) / 1000000;
 	if (status == ARY_OK) {
 		ary_key_memory_update(store);
+		ary_space_open(store);
 		ary_scrub_start(store);
 		status = ary_compactor_start(store, err);
 	}
@@ -286,12 +287,33 @@ enum ary_status ary_store_close(struct ary_store *store, struct ary_error *err)
 	return status;
 }
 
+static enum ary_status check_ready(struct ary_store *store, bool measures, struct ary_error *err)
+{
+	enum ary_status status = ary_store_check_writable(store, err);
+	/* A follower forwards writes to the leader, so its own full disk does not refuse them. */
+	if (status != ARY_OK || atomic_load(&store->is_follower))
+		return status;
+	if ((measures ? ary_space_ask(store) : ary_space_level(store)) != ARY_SPACE_FULL)
+		return ARY_OK;
+	return ary_fail(err, ARY_NO_SPACE, "the disk is full; deletes are still accepted");
+}
+
+enum ary_status ary_store_ready(struct ary_store *store, struct ary_error *err)
+{
+	return check_ready(store, false, err);
+}
+
+/* On a network file system, statfs hangs together with the writes. */
+enum ary_status ary_store_probe(struct ary_store *store, struct ary_error *err)
+{
+	return check_ready(store, !ary_watchdog_suspects(store), err);
+}
+
 /* Returns the free disk space; 0: unknown. */
 static uint64_t find_free_bytes(struct ary_store *store)
 {
 	uint64_t free_bytes;
 	uint64_t total_bytes;
-	/* On a network file system, statfs hangs together with the writes. */
 	if (ary_watchdog_suspects(store))
 		return ary_space_reported_bytes(store);
 	return ary_dir_space(store->dir, &free_bytes, &total_bytes, NULL) == ARY_OK ? free_bytes
@@ -343,7 +365,7 @@ void ary_store_stats(struct ary_store *store, struct ary_stats *out)
 		.recovery_ms = store->recovery_ms,
 		.durability = store->options.durability,
 		.read_only = atomic_load(&store->read_only),
-		.disk_full = atomic_load(&store->disk_full),
+		.disk_full = ary_space_level(store) == ARY_SPACE_FULL,
 	};
 	ary_archive_stats(store, out);
 	ary_cache_stats(store, out);

@@ -592,4 +592,7 @@ bool ary_store_is_hung(const struct ary_store *store);
  * access the disk. */
 enum ary_status ary_store_ready(struct ary_store *store, struct ary_error *err);
 
+/* As ary_store_ready, but measures the free space: also NO_SPACE if no write was refused yet. */
+enum ary_status ary_store_probe(struct ary_store *store, struct ary_error *err);
+
 #endif

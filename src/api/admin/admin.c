@@ -229,7 +229,7 @@ static void check_replay(struct ary_api *api, struct report *report)
 static void check_writes(struct ary_api *api, struct report *report)
 {
 	struct ary_error err = {0};
-	enum ary_status status = ary_store_ready(ary_api_store(api), &err);
+	enum ary_status status = ary_store_probe(ary_api_store(api), &err);
 
 	add_check(report, "log", status == ARY_OK || status == ARY_NO_SPACE ? NULL : err.text);
 	add_check(report, "disk", status == ARY_NO_SPACE ? err.text : NULL);

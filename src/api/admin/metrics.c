@@ -403,7 +403,7 @@ static void add_process(struct report *report, const struct ary_api *api)
 static bool is_ready(struct ary_api *api)
 {
 	return ary_api_phase(api) == ARY_PHASE_SERVING &&
-	       ary_store_ready(ary_api_store(api), NULL) == ARY_OK &&
+	       ary_store_probe(ary_api_store(api), NULL) == ARY_OK &&
 	       ary_placements_are_known(ary_api_store(api)) && !ary_await_data_is_due(api) &&
 	       ary_admin_cluster_ready(api, false, NULL) == ARY_OK;
 }

@@ -7,7 +7,7 @@
 #include "base/number.h"
 #include "log/filename.h"
 #include "store/archive/table_private.h"
-#include "store/space/headroom.h"
+#include "store/space/space.h"
 
 /* The default size limit of the archive is the peak size of the segments plus a margin. The margin
  * is the size of the file system divided by this. */
@@ -211,7 +211,7 @@ bool ary_archive_trim_for_merge(struct ary_store *store, uint64_t archive_bytes)
 	(void)drop_oldest(store, ary_less_u64(bytes, bytes_max), ARY_EARLY_DROP_SIZE_LIMIT);
 	remove_leftovers(store);
 	ary_mutex_unlock(&store->archive->removal_lock);
-	(void)ary_archive_yield(store, ary_headroom_take_debt(store));
+	(void)ary_archive_yield(store, ary_space_take_debt(store));
 	return archive_bytes <= bytes_max;
 }
 

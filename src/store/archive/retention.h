@@ -9,8 +9,8 @@
 #include "store/archive/early_drop.h"
 #include "store/core/state.h"
 
-/* Removes the archive files that are too old, beyond the size limit, or owed to the headroom
- * (store/space/headroom.h). A failed removal is logged; the file then only takes space. */
+/* Removes the archive files that are too old, beyond the size limit, or owed to the reserve
+ * (store/space/history_reserve.c). A failed removal is logged; the file then only takes space. */
 void ary_archive_trim(struct ary_store *store);
 
 /* As ary_archive_trim, for a merge that adds ARCHIVE_BYTES. Returns false if those alone exceed the

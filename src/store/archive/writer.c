@@ -105,8 +105,7 @@ static enum ary_status flush(struct ary_archive_writer *writer, struct ary_error
 }
 
 void ary_archive_writer_begin(struct ary_archive_writer *writer, struct ary_store *store,
-			      struct ary_pacer *pacer, bool is_wanted,
-			      struct ary_archive_estimate estimate)
+			      struct ary_pacer *pacer, bool is_wanted, uint64_t history_bytes)
 {
 	*writer = (struct ary_archive_writer){
 		.store = store,
@@ -114,8 +113,7 @@ void ary_archive_writer_begin(struct ary_archive_writer *writer, struct ary_stor
 		.is_wanted = is_wanted,
 		.reason = ARY_EARLY_DROP_SIZE_LIMIT,
 		.entry.log_bytes = ary_segment_table_sum(&store->segments).bytes};
-	writer->is_archiving = is_wanted &&
-			       ary_archive_trim_for_merge(store, estimate.dropped_bytes);
+	writer->is_archiving = is_wanted && ary_archive_trim_for_merge(store, history_bytes);
 }
 
 void ary_archive_writer_stop(struct ary_archive_writer *writer)

@@ -23,12 +23,6 @@ enum { ARY_MERGE_UNBUFFERED_BYTES_MIN = 128 * 1024 };
 /* The size of each of a merge's two write buffers: for the new segment, and for the archive. */
 size_t ary_archive_writer_buffer_bytes(void);
 
-/* How many bytes a merge expects to write. */
-struct ary_archive_estimate {
-	uint64_t dropped_bytes; /* bytes of dropped records, which go to the archive */
-	uint64_t kept_bytes;	/* of the lines that go to the new segment */
-};
-
 struct ary_archive_writer {
 	struct ary_store *store;
 	struct ary_pacer *pacer; /* borrowed */
@@ -51,11 +45,10 @@ struct ary_archive_writer {
 };
 
 /* Initialises WRITER for one merge. IS_WANTED says whether to archive the lines that the merge
- * drops. If so, removes old archive files until ESTIMATE fits the size limit. PACER limits the
+ * drops. If so, removes old archive files until HISTORY_BYTES fit the size limit. PACER limits the
  * write rate. The caller must always release WRITER. */
 void ary_archive_writer_begin(struct ary_archive_writer *writer, struct ary_store *store,
-			      struct ary_pacer *pacer, bool is_wanted,
-			      struct ary_archive_estimate estimate);
+			      struct ary_pacer *pacer, bool is_wanted, uint64_t history_bytes);
 
 /* Makes WRITER, which has no line yet, archive nothing, for lack of disk space. */
 void ary_archive_writer_stop(struct ary_archive_writer *writer);

@@ -150,7 +150,8 @@ void ary_cache_measure_locked(struct ary_store *store)
 		.room_bytes = ary_less_u64(log_bytes_max_locked(store, size_bytes),
 					   sum.bytes + sum.replaced_bytes + excess_bytes),
 	};
-	ary_compactor_constrain(store, size_bytes / MERGE_DIVISOR, cache->usage.room_bytes == 0);
+	ary_compactor_constrain(store, size_bytes / MERGE_DIVISOR,
+				cache->usage.room_bytes == 0 ? ARY_SPACE_FULL : ARY_SPACE_AMPLE);
 	fit_memory(&store->key_memory, &cache->usage);
 	admit_waiting_locked(store);
 }

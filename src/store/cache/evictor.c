@@ -12,6 +12,7 @@
 #include "store/cache/cache_private.h"
 #include "store/cache/hand.h"
 #include "store/commit/commit.h"
+#include "store/space/space.h"
 
 enum {
 	REMOVALS_MAX = 256, /* evictions that are queued together */
@@ -66,7 +67,7 @@ void ary_cache_measure_disk(struct ary_store *store)
 	const struct ary_segment_table_sum sum = ary_segment_table_sum(&store->segments);
 	ary_store_compaction_report(store, &after);
 	bool may_fall = (before.state == ARY_COMPACTION_IDLE && before.run == after.run) ||
-			atomic_load(&store->disk_full);
+			ary_space_level(store) == ARY_SPACE_FULL;
 	uint64_t bytes = sum.bytes + ary_min_u64(free_bytes, UINT64_MAX - sum.bytes);
 	bytes -= ary_min_u64(bytes, store->options.disk_reserve_bytes);
 	ary_mutex_lock(&cache->lock);
@@ -196,7 +197,7 @@ static void make_room(struct evictor *evictor, const struct ary_cache_usage *usa
 	struct ary_store *store = evictor->store;
 	struct ary_compaction_report report;
 	struct ary_error err;
-	if (ary_store_ready(store, &err) == ARY_READ_ONLY) {
+	if (ary_store_check_writable(store, &err) == ARY_READ_ONLY) {
 		ary_cache_flush(store, &err);
 		return;
 	}

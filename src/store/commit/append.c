@@ -11,7 +11,6 @@
 #include "store/core/expiry.h"
 #include "store/core/hooks.h"
 #include "store/core/visibility.h"
-#include "store/space/headroom.h"
 #include "store/space/space.h"
 
 /* ---- Segment rotation ----
@@ -46,7 +45,7 @@ static enum ary_status create_segment(struct ary_store *store, struct ary_segmen
 	if (status != ARY_OK) {
 		ary_segment_unref(segment);
 		ary_store_set_read_only(store, err);
-		(void)ary_store_ready(store, err);
+		(void)ary_store_check_writable(store, err);
 		return ARY_READ_ONLY;
 	}
 	*out = segment;
@@ -341,7 +340,7 @@ void ary_append_account(struct ary_store *store, const struct ary_append *append
 	ary_clock_note_record(store, append->latest_ms);
 	ary_clock_note_last(store, append->time_ms);
 	atomic_store(&store->counters.seq, committer->seq);
-	ary_headroom_note_values(store, append->data_bytes - append->tombstone_bytes);
+	ary_space_note_values(store, append->data_bytes - append->tombstone_bytes);
 	committer->mark_due = false;
 	committer->wrote = true;
 }
@@ -391,8 +390,8 @@ bool ary_append_is_durable(const struct ary_store *store)
 
 enum ary_status ary_append_make_durable(struct ary_store *store, struct ary_error *err)
 {
-	enum ary_status status = atomic_load(&store->read_only) ? ary_store_ready(store, err)
-								: ARY_OK;
+	enum ary_status status =
+		atomic_load(&store->read_only) ? ary_store_check_writable(store, err) : ARY_OK;
 	if (status == ARY_OK && store->committer.dirty)
 		status = ary_append_sync(store, err);
 	if (status == ARY_OK && store->is_replicated)
@@ -410,7 +409,7 @@ enum ary_status ary_append_make_durable(struct ary_store *store, struct ary_erro
  * file size. */
 enum { PREALLOCATE_GROUP_BYTES_MAX = 64 * 1024 };
 
-/* Preallocation uses at most a sixteenth of the usable free space. */
+/* Preallocation uses at most a sixteenth of the space that is free for values. */
 enum { PREALLOCATE_SPACE_DIVISOR = 16 };
 
 /* Returns how many bytes to preallocate after the records, never beyond the size of a full
@@ -421,7 +420,8 @@ static uint64_t bytes_to_preallocate(const struct ary_store *store)
 	const struct ary_store_options *options = &store->options;
 	uint64_t bytes = ary_segment_bytes(committer->active->segment);
 	if (committer->lines.size > PREALLOCATE_GROUP_BYTES_MAX || bytes >= options->rotate_bytes ||
-	    ary_space_usable_bytes(store) / PREALLOCATE_SPACE_DIVISOR < options->preallocate_bytes)
+	    ary_space_free_bytes(store, ARY_SPACE_FOR_VALUES) / PREALLOCATE_SPACE_DIVISOR <
+		    options->preallocate_bytes)
 		return 0;
 	return ary_min_u64(options->rotate_bytes - bytes, options->preallocate_bytes);
 }
@@ -522,7 +522,8 @@ enum ary_status ary_append_close(struct ary_store *store, bool *marked_out, stru
 	if (status != ARY_OK)
 		return status;
 	if (!store->committer.wrote || read_only)
-		return ary_store_ready(store, err) == ARY_READ_ONLY ? ARY_READ_ONLY : ARY_OK;
+		return ary_store_check_writable(store, err) == ARY_READ_ONLY ? ARY_READ_ONLY
+									     : ARY_OK;
 	struct ary_append append;
 	struct ary_record record = {.op = ARY_OP_MARK, .clean = true};
 	status = ary_append_begin(store, &append, err);

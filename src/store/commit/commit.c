@@ -27,7 +27,7 @@
  * NO_MEMORY            in step 3, or in step 1 for a batch. Step 3 reserves the index memory for
  *                      step 5, so a write that is on disk always gets into the index.
  * BUSY, EXISTS         before step 3 for the whole group, if a segment file must be created.
- * BUSY                 before step 4 for the whole group, after a long stall (store/space/room.h).
+ * BUSY                 before step 4 for the whole group, after a long stall (space/admission.h).
  * IO                   in step 4 for the whole group: it could not be written.
  * UNCERTAIN            in step 4 for the whole group: the fsync failed, so the records may or may
  *                      not be on disk. The next open finds out.
@@ -60,7 +60,7 @@
 #include "store/commit/write_list.h"
 #include "store/core/expiry.h"
 #include "store/core/visibility.h"
-#include "store/space/room.h"
+#include "store/space/admission.h"
 
 /* ---- Submitting a write ---- */
 
@@ -353,10 +353,10 @@ static uint64_t wait_ms(struct ary_store *store, bool is_stalled)
 	if (ary_watermark_file_pending(store))
 		due_ns = ary_min_u64(due_ns, committer->watermark.due_ns);
 	if (is_stalled)
-		due_ns = ary_min_u64(due_ns, ary_room_retry_ns(store));
+		due_ns = ary_min_u64(due_ns, ary_space_retry_ns(store));
 	uint64_t ms = is_stalled ? UINT64_MAX : ary_expire_wait_ms(store);
-	if (committer->full_logged)
-		ms = ary_min_u64(ms, ARY_ROOM_PROBE_MS);
+	if (ary_space_needs_review(store))
+		ms = ary_min_u64(ms, ARY_SPACE_FULL_MS);
 	if (store->options.replicator != NULL)
 		due_ns = ary_min_u64(due_ns, committer->replicator_due_ns);
 	if (due_ns == UINT64_MAX)
@@ -435,7 +435,7 @@ static bool commit_group(struct ary_store *store, const struct taken *taken)
 static bool is_group_due(struct ary_store *store, const struct taken *taken, bool is_stalled)
 {
 	if (is_stalled)
-		return ary_monotonic_ns(store->options.env) >= ary_room_retry_ns(store);
+		return ary_monotonic_ns(store->options.env) >= ary_space_retry_ns(store);
 	return taken->writes.count > 0 || ary_expire_wait_ms(store) == 0;
 }
 
@@ -520,8 +520,8 @@ static void run(void *context)
 			ary_append_seal_if_full(store);
 		sync_if_due(store);
 		ary_watermark_file_write_if_due(store);
-		if (store->committer.full_logged) {
-			ary_room_probe(store);
+		if (ary_space_needs_review(store)) {
+			ary_space_review(store);
 			/* On a full disk there may be no commit to trigger a compaction. */
 			store->callbacks.consider_compaction(store);
 		}

@@ -15,7 +15,7 @@
 #include "store/core/apply.h"
 #include "store/core/hooks.h"
 #include "store/core/visibility.h"
-#include "store/space/room.h"
+#include "store/space/admission.h"
 
 /* ---- Invariants of a group ---- */
 
@@ -157,7 +157,7 @@ static void apply(struct ary_store *store, const struct ary_append *append)
 	if (append->has_batch)
 		ary_apply_end_batch(store);
 	if (has_values(store))
-		atomic_store(&store->disk_full, false);
+		ary_space_note_stored(store);
 	atomic_fetch_add(&store->counters.groups, 1);
 }
 
@@ -226,7 +226,8 @@ static enum ary_status store_group(struct ary_store *store, struct ary_append *a
 {
 	enum ary_status status = ARY_OK;
 	if (!store->committer.is_enabling_sharding)
-		status = ary_room_make(store, store->committer.lines.size, has_values(store), err);
+		status =
+			ary_space_admit(store, store->committer.lines.size, has_values(store), err);
 	if (status == ARY_OK)
 		return ary_append_commit(store, append, err);
 	ary_append_discard(store, append);
@@ -321,8 +322,8 @@ static bool commit(struct ary_store *store, struct ary_write *writes)
 	struct ary_error err = {.status = ARY_OK};
 	bool had_expires = false;
 	uint64_t expired = atomic_load(&store->counters.expired);
-	enum ary_status status = atomic_load(&store->read_only) ? ary_store_ready(store, &err)
-								: ARY_OK;
+	enum ary_status status =
+		atomic_load(&store->read_only) ? ary_store_check_writable(store, &err) : ARY_OK;
 	if (status == ARY_OK)
 		status = ary_replicator_check_leader(store, &err);
 	if (status == ARY_OK && writes != NULL)
@@ -339,14 +340,14 @@ static bool commit(struct ary_store *store, struct ary_write *writes)
 	if (status == ARY_NO_SPACE && had_expires && writes != NULL)
 		status = ary_group_try(store, writes, &had_expires, &err);
 	while (status == ARY_NO_SPACE && writes != NULL &&
-	       ary_room_make_after_failure(store, any_uses_reserve(store, writes)))
+	       ary_space_reclaim_after_failure(store, any_uses_reserve(store, writes)))
 		status = ary_group_try(store, writes, &had_expires, &err);
 	if (writes == NULL && atomic_load(&store->counters.expired) == expired)
 		ary_expire_back_off(store);
 	if (status == ARY_OK || status == ARY_WOULD_BLOCK)
 		return status == ARY_OK;
 	if (status == ARY_NO_SPACE)
-		ary_room_set_disk_full(store);
+		ary_space_note_refusal(store);
 	/* STATUS may differ from the status in ERR, and takes precedence. For example, ERR says
 	 * that this node ran out of space, but STATUS is UNCERTAIN: other nodes got the group, and
 	 * may still commit it. */

@@ -18,8 +18,8 @@ enum { ARY_GROUP_WRITES_MAX = 1024 };
  * writes, where each write of a batch counts. A larger batch must be alone in the list. Fills in
  * the result of each write; the caller then calls each write's `done`. The group also gets the
  * Expire records that are due.
- * Returns false if the group stalls for disk space (store/space/room.h). Nothing is stored then,
- * the results are meaningless, and the caller must try again. */
+ * Returns false if the group stalls for disk space (store/space/admission.h). Nothing is stored
+ * then, the results are meaningless, and the caller must try again. */
 bool ary_group_commit(struct ary_store *store, struct ary_write *writes);
 
 /* Makes one attempt for ary_group_commit: accepts or refuses each of WRITES, and stores the

@@ -15,7 +15,7 @@
 #include "store/commit/seq_jump.h"
 #include "store/core/hooks.h"
 #include "store/core/upload.h"
-#include "store/space/room.h"
+#include "store/space/admission.h"
 
 /* The prefetch distance: the commit thread fetches index slots for this many writes ahead. */
 enum { PREFETCH_WRITES = 8 };
@@ -356,10 +356,10 @@ static enum ary_status check_space(struct ary_store *store, const struct ary_app
 				   const struct ary_write *write, struct ary_error *err)
 {
 	uint64_t bytes = store->committer.lines.size + space_of(append, write);
-	enum ary_status status = ary_room_check(store, bytes, err);
+	enum ary_status status = ary_space_check(store, bytes, err);
 	if (status != ARY_OK || write->following_bytes == 0)
 		return status;
-	return ary_room_check_upload(store, bytes + ary_upload_following_space(store, write), err);
+	return ary_space_check_upload(store, bytes + ary_upload_following_space(store, write), err);
 }
 
 /* Refuses the first PART of an upload whose Set would be refused now, so that no part takes the
@@ -539,7 +539,7 @@ static enum ary_status check_batch(struct ary_store *store, struct ary_append *a
 		status = ary_key_memory_take(store, append, first);
 	return space == 0 || status != ARY_OK
 		       ? status
-		       : ary_room_check(store, store->committer.lines.size + space, &first->error);
+		       : ary_space_check(store, store->committer.lines.size + space, &first->error);
 }
 
 /* Removes a batch that cannot be stored as a whole from the group. Restores the state from before

@@ -8,8 +8,8 @@
 #include "store/space/space.h"
 
 enum {
-	/* Spared stale bytes may take 1/ROOM_DIVISOR of the space that the live data leaves. */
-	ROOM_DIVISOR = 4,
+	/* Spared stale bytes may take 1/SPARED_DIVISOR of the space that the live data leaves. */
+	SPARED_DIVISOR = 4,
 	/* A snapshot install is cheaper than a replay of more stale bytes than the live data has.
 	 * But the node loses its history, so a small store counts as having this size. */
 	LIVE_BYTES_MIN = 256 << 20,
@@ -23,9 +23,9 @@ enum {
 static uint64_t spared_bytes_max(const struct ary_store *store)
 {
 	uint64_t live_bytes = atomic_load(&store->segments.live_bytes);
-	uint64_t room_bytes = ary_less_u64(ary_space_capacity_bytes(store),
+	uint64_t free_bytes = ary_less_u64(ary_space_capacity_bytes(store),
 					   live_bytes + ary_space_reserve_bytes(store));
-	return ary_min_u64(room_bytes / ROOM_DIVISOR, ary_max_u64(live_bytes, LIVE_BYTES_MIN));
+	return ary_min_u64(free_bytes / SPARED_DIVISOR, ary_max_u64(live_bytes, LIVE_BYTES_MIN));
 }
 
 /* Returns the seq of the last entry, committed or not, in the segments up to I. */
@@ -108,7 +108,8 @@ static void check_members(struct ary_store *store, struct ary_job *job)
 	size_t first = ary_catch_up_spare(store, false);
 	wait->is_done = first == store->segments.count ||
 			(first > 0 && last_seq(store, first - 1) >= wait->seq) ||
-			store->committer.full_logged || atomic_load(&store->read_only);
+			ary_space_yields(ary_space_level(store), ARY_SPACE_SPARED_LOG, false) ||
+			atomic_load(&store->read_only);
 	if (wait->is_done || store->segments.ordered[first]->sealed)
 		return;
 	if (gain_bytes(store, first, wait->percent) > 0)

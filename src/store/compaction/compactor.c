@@ -17,7 +17,7 @@
 #include "store/history/key_index_builder.h"
 #include "store/multiread/mapping.h"
 #include "store/recovery/snapshot.h"
-#include "store/space/room.h"
+#include "store/space/admission.h"
 
 /* The wall clock may jump, so the archive is checked for expired files at least this often. */
 static const uint64_t ARCHIVE_CHECK_MS = 3600000;
@@ -26,23 +26,22 @@ static const uint64_t RETIRED_CHECK_MS = 500;
 /* This many requests may wait for a compaction at the same time. */
 enum { WAITING_MAX = 64 };
 
-/* On a full disk no tombstones are retained: the space matters more, and watchers can start
- * over. */
 uint64_t ary_compactor_retain_ms(struct ary_store *store, enum ary_compaction_effort effort)
 {
 	uint64_t retention_ms = store->options.tombstone_ms;
-	if (retention_ms == 0 || effort == ARY_EFFORT_FULL || atomic_load(&store->disk_full) ||
-	    atomic_load(&store->compactor->lacks_room) ||
-	    atomic_load(&store->compactor->purges_tombstones))
+	enum ary_space_level level = ary_space_level(store);
+	if (retention_ms == 0 || effort == ARY_EFFORT_FULL ||
+	    ary_space_yields(level, ARY_SPACE_TOMBSTONES, effort == ARY_EFFORT_PURGING) ||
+	    ary_space_yields(store->compactor->directory_level, ARY_SPACE_TOMBSTONES, false))
 		return UINT64_MAX;
-	uint64_t now_ms = ary_wall_ms(store->options.env);
-	return now_ms - ary_min_u64(now_ms, retention_ms);
+	return ary_less_u64(ary_wall_ms(store->options.env), retention_ms);
 }
 
-void ary_compactor_constrain(struct ary_store *store, uint64_t merge_bytes_max, bool lacks_room)
+void ary_compactor_constrain(struct ary_store *store, uint64_t merge_bytes_max,
+			     enum ary_space_level level)
 {
 	atomic_store(&store->compactor->merge_bytes_max, merge_bytes_max);
-	atomic_store(&store->compactor->lacks_room, lacks_room);
+	atomic_store(&store->compactor->directory_level, level);
 }
 
 static enum ary_compaction_effort effort_of(bool full)
@@ -105,7 +104,7 @@ static uint64_t request_run_locked(struct ary_store *store, enum ary_compaction_
 	return compactor->report.run + 1;
 }
 
-static uint64_t request_run(struct ary_store *store, enum ary_compaction_effort effort)
+uint64_t ary_compactor_request(struct ary_store *store, enum ary_compaction_effort effort)
 {
 	const struct ary_segment_table_sum sum = ary_segment_table_sum(&store->segments);
 	ary_mutex_lock(&store->compactor->lock);
@@ -114,50 +113,11 @@ static uint64_t request_run(struct ary_store *store, enum ary_compaction_effort 
 	return number;
 }
 
-/* Wakes the compaction thread when the active segment has grown by another `key_index_block_bytes`,
- * so that the thread adds this block to the key index. */
-static void note_blocks(struct ary_store *store)
-{
-	const struct ary_segment_entry *active = store->committer.active;
-	if (active == NULL)
-		return;
-	uint64_t block = ary_segment_number(active->segment) << 32 |
-			 atomic_load(&active->bytes) / store->options.key_index_block_bytes;
-	if (block != store->compactor->active_block && ary_key_index_builder_is_needed(store))
-		ary_compactor_wake(store);
-	store->compactor->active_block = block;
-}
-
-void ary_compactor_consider(struct ary_store *store)
-{
-	note_blocks(store);
-	if (ary_mapping_needs_trim(store))
-		ary_compactor_wake(store);
-	if (ary_trigger_is_due(store))
-		(void)request_run(store, ARY_EFFORT_AUTOMATIC);
-}
-
-bool ary_compactor_hasten(struct ary_store *store)
-{
-	if (ary_trigger_hasten(store))
-		(void)request_run(store, ARY_EFFORT_AUTOMATIC);
-	return ary_trigger_is_running(store);
-}
-
 static void answer(struct ary_compaction_request *request, enum ary_status status, const char *why)
 {
 	request->report = (struct ary_compaction_report){.state = ARY_COMPACTION_IDLE};
 	request->report.status = ary_fail(&request->report.error, status, "%s", why);
 	request->done(request);
-}
-
-static void answer_shutdown(struct ary_compaction_request *requests)
-{
-	while (requests != NULL) {
-		struct ary_compaction_request *request = requests;
-		requests = request->next;
-		answer(request, ARY_SHUTDOWN, "the store is closing");
-	}
 }
 
 void ary_store_compact(struct ary_store *store, struct ary_compaction_request *request)
@@ -180,9 +140,18 @@ void ary_store_compact(struct ary_store *store, struct ary_compaction_request *r
 		answer(request, ARY_BUSY, "too many requests wait for a compaction");
 }
 
+bool ary_compactor_is_running(struct ary_store *store)
+{
+	struct ary_compactor *compactor = store->compactor;
+	ary_mutex_lock(&compactor->lock);
+	bool is_running = compactor->report.state == ARY_COMPACTION_RUNNING && !compactor->stopping;
+	ary_mutex_unlock(&compactor->lock);
+	return is_running;
+}
+
 uint64_t ary_store_compact_start(struct ary_store *store, bool full)
 {
-	return request_run(store, effort_of(full));
+	return ary_compactor_request(store, effort_of(full));
 }
 
 /* Moves all requests of LIST to the front of *TO. */
@@ -205,7 +174,11 @@ void ary_store_compact_refuse(struct ary_store *store)
 	move(&compactor->cancelled_waiting, &requests);
 	compactor->waiting_count = 0;
 	ary_mutex_unlock(&compactor->lock);
-	answer_shutdown(requests);
+	while (requests != NULL) {
+		struct ary_compaction_request *request = requests;
+		requests = request->next;
+		answer(request, ARY_SHUTDOWN, "the store is closing");
+	}
 }
 
 /* The compaction requests that are waiting now get their answer when the cancelled run ends.
@@ -271,20 +244,14 @@ bool ary_store_compaction_find(struct ary_store *store, uint64_t run,
 	return is_old || is_next || run == last;
 }
 
-static void count_result(struct ary_store *store, enum ary_status status)
+static void report_result(struct ary_store *store, const struct ary_compaction_report *report)
 {
-	struct ary_counters *counters = &store->counters;
-
-	if (status == ARY_OK)
-		atomic_fetch_add(&counters->compactions_done, 1);
-	else if (status == ARY_CANCELLED)
-		atomic_fetch_add(&counters->compactions_cancelled, 1);
+	if (report->status == ARY_OK)
+		store->counters.compactions_done++;
+	else if (report->status == ARY_CANCELLED)
+		store->counters.compactions_cancelled++;
 	else
-		atomic_fetch_add(&counters->compactions_failed, 1);
-}
-
-static void log_result(const struct ary_store *store, const struct ary_compaction_report *report)
-{
+		store->counters.compactions_failed++;
 	if (report->status == ARY_OK)
 		ary_diag(ARY_DIAG_INFO, "compacted",
 			 "logs_before=%" PRIu64 " logs_after=%" PRIu64 " bytes_before=%" PRIu64
@@ -301,19 +268,14 @@ static void finish_report_locked(struct ary_store *store, const struct ary_segme
 {
 	struct ary_compactor *compactor = store->compactor;
 	struct ary_compaction_report *report = &compactor->report;
-	uint64_t now = ary_monotonic_ns(store->options.env);
+	copy_report_locked(store, report);
 	report->state = ARY_COMPACTION_IDLE;
 	report->runs++;
 	report->status = err->status;
 	report->error = *err;
 	report->logs_after = sum->segments;
 	report->bytes_after = sum->bytes;
-	report->scanned_bytes = atomic_load(&compactor->scanned_bytes);
-	report->written_bytes = atomic_load(&compactor->written_bytes);
-	report->records_kept = atomic_load(&compactor->records_kept);
-	report->records_dropped = atomic_load(&compactor->records_dropped);
-	report->duration_ms = (now - compactor->started_ns) / 1000000;
-	compactor->ended_ns = now;
+	compactor->ended_ns = ary_monotonic_ns(store->options.env);
 }
 
 /* Removes and returns the requests that the finished run answers. After a cancel, these are the
@@ -371,8 +333,7 @@ static void finish_run(struct ary_store *store, const struct ary_error *err)
 	if (compactor->next_effort != ARY_EFFORT_NONE && !stopping)
 		begin_run_locked(store, compactor->next_effort, &sum);
 	ary_mutex_unlock(&store->compactor->lock);
-	count_result(store, copy.status);
-	log_result(store, &copy);
+	report_result(store, &copy);
 	if (copy.status == ARY_CANCELLED && stopping)
 		copy.status = ary_fail(&copy.error, ARY_SHUTDOWN, "the store is closing");
 	answer_all(answered, &copy);
@@ -448,27 +409,19 @@ static void note_outcome(struct ary_store *store, struct ary_job *job)
 static void consider_again(struct ary_store *store, struct ary_job *job)
 {
 	(void)job;
-	ary_room_note_compacted(store);
-	ary_compactor_consider(store);
+	ary_space_note_compacted(store);
+	ary_trigger_consider(store);
 }
 
-/* Frees archive space before a run. A full compaction clears the archive, because no old value may
- * survive it. Other runs remove the expired files. */
-static enum ary_status trim_archive(struct ary_store *store, struct ary_error *err)
-{
-	if (atomic_load(&store->read_only))
-		return ARY_OK;
-	if (store->compactor->effort == ARY_EFFORT_FULL)
-		return ary_archive_clear(store, err);
-	ary_archive_trim(store);
-	return ARY_OK;
-}
-
+/* A full compaction first clears the archive, because no old value may survive it. */
 static void run_compaction(struct ary_store *store)
 {
 	struct ary_error err = {.status = ARY_OK};
 	struct ary_compaction_outcome outcome = {.has_shrunk = false};
-	err.status = trim_archive(store, &err);
+	if (!atomic_load(&store->read_only) && store->compactor->effort == ARY_EFFORT_FULL)
+		err.status = ary_archive_clear(store, &err);
+	else if (!atomic_load(&store->read_only))
+		ary_archive_trim(store);
 	if (err.status == ARY_OK)
 		err.status = ary_compaction_run(store, store->compactor->effort, &outcome, &err);
 	if (!atomic_load(&store->read_only))
@@ -479,8 +432,7 @@ static void run_compaction(struct ary_store *store)
 	if (outcome.postponed_segments > 0)
 		ary_diag(ARY_DIAG_INFO, "compaction_postponed",
 			 "logs=%zu hint=\"the disk has no room to archive their old values, which "
-			 "stay "
-			 "in the log until writes need the space\"",
+			 "stay in the log until writes need the space\"",
 			 outcome.postponed_segments);
 	struct ary_job job = {.run = note_outcome, .context = &outcome};
 	ary_commit_run_job(store, &job);
@@ -492,12 +444,7 @@ static void run_compaction(struct ary_store *store)
 /* Whether the compaction thread has more urgent work than key indexes. */
 static bool has_other_work(struct ary_store *store)
 {
-	struct ary_compactor *compactor = store->compactor;
-	ary_mutex_lock(&compactor->lock);
-	bool has_work = compactor->report.state == ARY_COMPACTION_RUNNING || compactor->stopping ||
-			atomic_load(&store->snapshot_due);
-	ary_mutex_unlock(&compactor->lock);
-	return has_work;
+	return ary_compactor_is_running(store) || store->compactor->stopping || store->snapshot_due;
 }
 
 static void run(void *context)
@@ -518,7 +465,7 @@ static void run(void *context)
 		 * due at the end. */
 		if (archive_wait_ms(store) != UINT64_MAX)
 			ary_archive_trim(store);
-		if (!atomic_load(&store->disk_full))
+		if (ary_space_level(store) != ARY_SPACE_FULL)
 			ary_snapshot_write_if_due(store, &compactor->pacer, &compactor->stopping);
 		(void)ary_key_index_builder_run(&builder, store, &compactor->pacer, has_other_work);
 	}

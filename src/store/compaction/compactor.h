@@ -15,12 +15,14 @@
 #ifndef ARY_STORE_COMPACTION_COMPACTOR_H
 #define ARY_STORE_COMPACTION_COMPACTOR_H
 
-#include "store/core/state.h"
+#include "store/space/space.h"
 
-/* How much a compaction rewrites. Each level includes the levels before it. */
+/* How much a compaction rewrites. Each effort includes those before it. */
 enum ary_compaction_effort {
 	ARY_EFFORT_NONE,
 	ARY_EFFORT_AUTOMATIC,
+	ARY_EFFORT_HASTENED, /* begins early, so that history need not yield */
+	ARY_EFFORT_PURGING,  /* also needs the space of retained tombstones for that */
 	ARY_EFFORT_REQUESTED,
 	ARY_EFFORT_FULL,
 };
@@ -37,12 +39,9 @@ ARY_MUST_CHECK enum ary_status ary_compactor_start(struct ary_store *store, stru
  * SHUTDOWN. Does nothing if the thread is not running. */
 void ary_compactor_stop(struct ary_store *store);
 
-/* Starts a compaction if enough bytes are stale and some segment is worth rewriting. Threads: the
- * commit thread's. */
-void ary_compactor_consider(struct ary_store *store);
-
-/* As ary_compactor_consider, however few bytes are stale. Returns whether a compaction runs now. */
-bool ary_compactor_hasten(struct ary_store *store);
+/* Begins or schedules a run with at least EFFORT, and returns its number. Threads: any. */
+uint64_t ary_compactor_request(struct ary_store *store, enum ary_compaction_effort effort);
+bool ary_compactor_is_running(struct ary_store *store);
 
 /* Returns the tombstone cutoff of a compaction with EFFORT: tombstones written at or after this
  * time are retained, so that watchers still get them. UINT64_MAX: none are retained. Threads:
@@ -50,9 +49,9 @@ bool ary_compactor_hasten(struct ary_store *store);
 uint64_t ary_compactor_retain_ms(struct ary_store *store, enum ary_compaction_effort effort);
 
 /* For a store whose directory has a size limit. Limits the output of merging several segments to
- * MERGE_BYTES_MAX, if the store's option allows more. While LACKS_ROOM, no tombstones are retained,
- * as on a full disk. Threads: any. */
-void ary_compactor_constrain(struct ary_store *store, uint64_t merge_bytes_max, bool lacks_room);
+ * MERGE_BYTES_MAX. Tombstones also yield by LEVEL, that of the directory. Threads: any. */
+void ary_compactor_constrain(struct ary_store *store, uint64_t merge_bytes_max,
+			     enum ary_space_level level);
 
 /* Wakes the compaction thread, which then checks whether a new hint file (SNAPSHOT) is due, and
  * builds the history's on-disk key indexes (store/history/key_index.h). Called when a segment was

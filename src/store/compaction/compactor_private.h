@@ -7,17 +7,11 @@
 #include "store/compaction/retired.h"
 #include "store/core/rate_limit.h"
 
-/* How many unreadable segments the compactor remembers. */
-enum { ARY_UNREADABLE_MAX = 16 };
-
 /* The compaction thread, and the requests that wait for it. */
 struct ary_compactor {
 	struct ary_thread thread;
 	struct ary_pacer pacer; /* limits the I/O rate; stopping the pacer cancels the compaction */
-	/* The segments that a merge could not read, by their slots in the segment table. Compaction
-	 * thread only. */
-	uint32_t unreadable[ARY_UNREADABLE_MAX];
-	size_t unreadable_count;
+	bool has_unreadable;	/* a merge could not read a segment. Compaction thread only. */
 	struct ary_retired retired;
 	/* High 32 bits: the number of the active segment. Low 32 bits: how many full blocks that
 	 * segment has, each of which needs a table in the history's key index. Commit thread
@@ -25,12 +19,8 @@ struct ary_compactor {
 	uint64_t active_block;
 	/* The replicated seq after the last run that picked no segment. Commit thread only. */
 	uint64_t replicated_seq;
-	/* After an urgent run in vain, no write stalls before this time. Commit thread only. */
-	uint64_t futile_until_ns;
-	/* See ary_trigger_hasten. Only the commit thread changes these. */
-	bool is_hastened;	   /* the current run */
-	bool was_hastened_in_vain; /* the last run */
-	_Atomic bool purges_tombstones;
+	/* The level for which the last run was to free space, if that was in vain; else AMPLE. */
+	_Atomic enum ary_space_level futile_level;
 	struct ary_mutex lock; /* guards all fields below, except the atomic counters */
 	struct ary_cond work;  /* signalled when a run begins, and to end the thread */
 	struct ary_compaction_request *waiting; /* requests for the current or the next run */
@@ -50,7 +40,7 @@ struct ary_compactor {
 	uint64_t ended_ns;    /* when the last run ended */
 	/* see ary_compactor_constrain */
 	_Atomic uint64_t merge_bytes_max;
-	_Atomic bool lacks_room;
+	_Atomic enum ary_space_level directory_level;
 	_Atomic uint64_t scanned_bytes;
 	_Atomic uint64_t written_bytes;
 	_Atomic uint64_t records_kept;

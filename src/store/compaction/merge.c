@@ -394,24 +394,13 @@ static enum ary_status merge_segments(struct work *work, struct ary_error *err)
 				  err);
 }
 
-static struct ary_archive_estimate estimate(const struct ary_merge *merge, uint64_t omitted_bytes)
-{
-	uint64_t bytes = 0;
-	for (size_t i = 0; i < merge->count; i++)
-		bytes += atomic_load(&merge->inputs[i]->bytes);
-	return (struct ary_archive_estimate){
-		.dropped_bytes = bytes - ary_min_u64(bytes, merge->kept_bytes + omitted_bytes),
-		.kept_bytes = merge->kept_bytes,
-	};
-}
-
 enum ary_status ary_merge_run(struct ary_store *store, const struct ary_merge *merge,
 			      struct ary_segment_entry **unreadable_out, struct ary_error *err)
 {
 	struct work work = {.store = store, .merge = merge, .err = err};
 	enum ary_status status = ary_omitted_find(&work.omitted, store, merge, err);
 	if (status == ARY_OK) {
-		const struct ary_archive_estimate bytes = estimate(merge, work.omitted.bytes);
+		uint64_t bytes = ary_less_u64(merge->stale_bytes, work.omitted.bytes);
 		ary_archive_writer_begin(&work.archive, store, &store->compactor->pacer,
 					 merge->wants_archive, bytes);
 		status = ary_claim_begin(store, merge, bytes, &work.archive, err);

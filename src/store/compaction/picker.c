@@ -66,12 +66,12 @@ static bool is_enough(const struct picker *picker, const struct ary_picker_segme
 	return bytes > 0 && bytes >= segment->bytes / 100 * picker->limits->percent;
 }
 
-/* Whether SEGMENT can be merged: it is readable, and the disk has room for the KEPT_BYTES that the
+/* Whether SEGMENT can be merged: it is readable, and the disk has space for the KEPT_BYTES that the
  * merge would copy from it. */
 static bool can_merge(const struct picker *picker, const struct ary_picker_segment *segment,
 		      uint64_t kept_bytes)
 {
-	return !segment->unreadable && kept_bytes <= picker->limits->room_bytes;
+	return !segment->unreadable && kept_bytes <= picker->limits->free_bytes;
 }
 
 /* Estimates how many bytes a merge of each segment would free. A segment's tombstones count only if
@@ -131,7 +131,7 @@ static void find_blocking(struct picker *picker)
 static bool fits(const struct picker *picker, const struct group *group)
 {
 	const struct ary_picker_limits *limits = picker->limits;
-	return group->kept <= ary_min_u64(limits->bytes_max, limits->room_bytes) &&
+	return group->kept <= ary_min_u64(limits->bytes_max, limits->free_bytes) &&
 	       (limits->output_bytes_max == 0 || group->kept <= limits->output_bytes_max) &&
 	       (limits->input_bytes_max == 0 ||
 		group->kept + group->gain <= limits->input_bytes_max);
@@ -209,7 +209,7 @@ static void pick_groups(struct picker *picker)
 	size_t i = 0;
 	while (i < picker->count) {
 		const struct score *score = &picker->scores[i];
-		uint64_t lacking_bytes = ary_less_u64(score->kept, picker->limits->room_bytes);
+		uint64_t lacking_bytes = ary_less_u64(score->kept, picker->limits->free_bytes);
 		if (score->is_worthwhile && lacking_bytes > 0) {
 			pick->too_large++;
 			pick->lacking_bytes = ary_max_u64(pick->lacking_bytes, lacking_bytes);
@@ -237,8 +237,8 @@ void ary_picker_pick(const struct ary_picker_segment *segments, size_t count,
 		.pick = out,
 	};
 	*out = (struct ary_pick){.steps = ary_alloc((count + 1) * sizeof(*out->steps))};
-	if (picker.small_bytes > limits->room_bytes)
-		picker.small_bytes = limits->room_bytes;
+	if (picker.small_bytes > limits->free_bytes)
+		picker.small_bytes = limits->free_bytes;
 	estimate(&picker);
 	find_blocking(&picker);
 	estimate(&picker);

@@ -49,7 +49,7 @@ struct ary_picker_limits {
 	 * any gain is enough. */
 	uint64_t percent;
 	uint64_t bytes_max;  /* size limit for the output of merging several segments */
-	uint64_t room_bytes; /* usable disk space; a merge that needs more must wait */
+	uint64_t free_bytes; /* disk space; a merge that needs more must wait */
 	/* Size limits that the volume sets for merging several segments: of the output, and of the
 	 * inputs, since those bytes go to the output or to the archive. 0: no limit. */
 	uint64_t output_bytes_max;
@@ -67,7 +67,7 @@ struct ary_pick {
 	struct ary_pick_step *steps; /* oldest segments first; owned */
 	size_t count;
 	size_t too_large;	/* segments that are worth a merge, but do not fit on the disk */
-	uint64_t lacking_bytes; /* the further room that the largest of those segments needs */
+	uint64_t lacking_bytes; /* the further space that the largest of those segments needs */
 	uint64_t gain_bytes;	/* what all steps drop */
 };
 

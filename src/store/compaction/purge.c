@@ -44,7 +44,7 @@ static void check_blockers(struct ary_store *store, struct ary_job *job)
 {
 	struct purge *purge = job->context;
 	if (atomic_load(&store->read_only))
-		purge->status = ary_store_ready(store, purge->err);
+		purge->status = ary_store_check_writable(store, purge->err);
 	else if (ary_pacer_is_stopped(&store->compactor->pacer))
 		purge->status = ary_fail(purge->err, ARY_CANCELLED, "the compaction was cancelled");
 	else if (ary_parts_has_retired(&store->parts, purge->seq))

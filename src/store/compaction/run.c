@@ -18,14 +18,14 @@
 #include "store/compaction/purge.h"
 #include "store/core/hooks.h"
 #include "store/core/rate_limit.h"
-#include "store/space/room.h"
+#include "store/space/admission.h"
 
 /* An automatic compaction rewrites a segment if `compact_percent` of it is stale. For a compaction
  * that a client requests, that threshold is divided by this number. */
 enum { REQUESTED_DIVISOR = 4 };
 
 /* The inputs of a merge of several segments take at most this fraction of the free space, so that
- * writes have room meanwhile. */
+ * writes go on meanwhile. */
 enum { INPUT_DIVISOR = 2 };
 
 /* No write stalls for a gain below this fraction of `disk_reserve_bytes`, within these bounds. */
@@ -35,10 +35,8 @@ struct run {
 	struct ary_store *store;
 	enum ary_compaction_effort effort;
 	bool skips_unreadable; /* skip segments that an earlier merge could not read */
-	/* Writes lack space, and the picked merges can free it. They spare nothing for watchers or
-	 * other nodes. */
-	bool is_urgent;
-	uint64_t room_bytes;
+	bool is_urgent;	       /* writes lack space, and the picked merges free it */
+	uint64_t free_bytes;   /* the most that one merge may claim */
 	struct ary_compaction_outcome *outcome; /* borrowed */
 	uint64_t retain_ms; /* tombstones since this time are retained for watchers */
 	/* The segments that the picker chooses from, oldest first. */
@@ -58,71 +56,67 @@ static bool wants_archive(const struct run *run)
 	return run->effort != ARY_EFFORT_FULL && run->store->options.history_ms > 0;
 }
 
-static uint64_t percent_of(const struct run *run)
-{
-	uint64_t percent = run->store->options.compact_percent;
-	if (run->effort == ARY_EFFORT_FULL)
-		return 0;
-	return run->effort == ARY_EFFORT_REQUESTED ? percent / REQUESTED_DIVISOR : percent;
-}
-
-static struct ary_picker_limits limits_of(const struct run *run, uint64_t percent)
+static struct ary_picker_limits limits_of(const struct run *run)
 {
 	const struct ary_store *store = run->store;
-	uint64_t input_bytes_max = ary_space_mergeable_bytes(store) / INPUT_DIVISOR + 1;
+	uint64_t divisor = run->effort == ARY_EFFORT_REQUESTED ? REQUESTED_DIVISOR : 1;
 	return (struct ary_picker_limits){
-		.percent = percent,
+		.percent = run->effort == ARY_EFFORT_FULL
+				   ? 0
+				   : store->options.compact_percent / divisor,
 		.bytes_max = ary_min_u64(store->options.merge_bytes_max,
 					 atomic_load(&store->compactor->merge_bytes_max)),
-		.room_bytes = run->room_bytes,
+		.free_bytes = run->free_bytes,
 		.output_bytes_max = ary_space_segment_bytes(store),
-		.input_bytes_max = wants_archive(run) ? input_bytes_max : 0,
 	};
 }
 
-/* Whether an earlier merge could not read the segment ENTRY. */
-static bool was_unreadable(const struct ary_compactor *compactor,
-			   const struct ary_segment_entry *entry)
+/* Describes the segments of the current table to the picker. Threads: any. */
+static void list_segments(struct run *run)
 {
-	for (size_t i = 0; i < compactor->unreadable_count; i++) {
-		if (compactor->unreadable[i] == entry->slot)
-			return true;
-	}
-	return false;
-}
-
-/* Adds the segment ENTRY to the compactor's list of unreadable segments, which later runs can skip.
- * If the list is full, every run tries to merge that segment and its neighbours again. */
-static void note_unreadable(struct ary_compactor *compactor, const struct ary_segment_entry *entry)
-{
-	if (!was_unreadable(compactor, entry) && compactor->unreadable_count < ARY_UNREADABLE_MAX)
-		compactor->unreadable[compactor->unreadable_count++] = entry->slot;
-}
-
-/* Runs the picker on the current segment table. Threads: the commit thread's. */
-static void pick_segments(struct run *run, uint64_t percent)
-{
-	const struct ary_segment_table *table = &run->store->segments;
-	const struct ary_picker_limits limits = limits_of(run, percent);
-	run->candidates = ary_alloc((table->count + 1) * sizeof(struct ary_segment_entry *));
-	run->usage = ary_alloc((table->count + 1) * sizeof(*run->usage));
+	struct ary_segment_table *table = &run->store->segments;
+	ary_rwlock_read(&table->lock);
 	run->count = table->count;
-	run->retain_ms = run->is_urgent ? UINT64_MAX
-					: ary_compactor_retain_ms(run->store, run->effort);
+	run->candidates = ary_alloc((run->count + 1) * sizeof(struct ary_segment_entry *));
+	run->usage = ary_alloc((run->count + 1) * sizeof(*run->usage));
 	for (size_t i = 0; i < run->count; i++) {
-		run->candidates[i] = table->ordered[i];
-		run->usage[i] = ary_picker_segment_of(run->candidates[i], run->retain_ms);
+		struct ary_segment_entry *entry = run->candidates[i] = table->ordered[i];
+		run->usage[i] = ary_picker_segment_of(entry, run->retain_ms);
+		/* A follower's last entries may be uncommitted. */
 		run->usage[i].unreadable =
-			run->skips_unreadable &&
-			was_unreadable(run->store->compactor, run->candidates[i]);
+			(run->skips_unreadable && entry->was_unreadable) ||
+			(run->store->is_follower && run->usage[i].active &&
+			 run->usage[i].bytes < ary_segment_bytes(entry->segment));
 	}
-	bool spares_nothing = run->effort == ARY_EFFORT_FULL || run->store->committer.full_logged ||
-			      run->is_urgent;
-	run->count = ary_catch_up_spare(run->store, spares_nothing);
-	if (run->count > 0 && !table->ordered[run->count - 1]->sealed &&
-	    ary_segment_entry_stale_bytes(table->ordered[run->count - 1], run->retain_ms) == 0)
+	ary_rwlock_unlock(&table->lock);
+}
+
+/* Picks the merges of a pass. Lowers the threshold until they free WANTED_BYTES, which writes lack.
+ * Threads: the commit thread's. */
+static void pick_segments(struct run *run, uint64_t wanted_bytes)
+{
+	struct ary_store *store = run->store;
+	struct ary_picker_limits limits = limits_of(run);
+	uint64_t free_bytes = ary_space_free_bytes(store, ARY_SPACE_FOR_MERGES);
+	enum ary_space_level level = ary_space_level(store);
+	run->is_urgent = wanted_bytes > 0;
+	bool spares_nothing = run->effort == ARY_EFFORT_FULL ||
+			      ary_space_yields(level, ARY_SPACE_SPARED_LOG, run->is_urgent);
+	limits.input_bytes_max = wants_archive(run) ? free_bytes / INPUT_DIVISOR + 1 : 0;
+	run->retain_ms = ary_space_yields(level, ARY_SPACE_TOMBSTONES, run->is_urgent)
+				 ? UINT64_MAX
+				 : ary_compactor_retain_ms(store, run->effort);
+	list_segments(run);
+	run->count = ary_catch_up_spare(store, spares_nothing);
+	if (run->count > 0 && run->usage[run->count - 1].active &&
+	    ary_segment_entry_stale_bytes(run->candidates[run->count - 1], run->retain_ms) == 0)
 		run->count--;
 	ary_picker_pick(run->usage, run->count, &limits, &run->pick);
+	while (run->pick.gain_bytes < wanted_bytes && limits.percent > 0) {
+		ary_pick_release(&run->pick);
+		limits.percent /= 2;
+		ary_picker_pick(run->usage, run->count, &limits, &run->pick);
+	}
 }
 
 static void release(struct run *run)
@@ -132,26 +126,15 @@ static void release(struct run *run)
 	free(run->usage);
 	run->candidates = NULL;
 	run->usage = NULL;
-	run->count = 0;
 }
 
-bool ary_compaction_run_is_worthwhile(struct ary_store *store)
+bool ary_compaction_run_is_worthwhile(struct ary_store *store, enum ary_compaction_effort effort)
 {
-	struct run run = {
-		.store = store,
-		.effort = ARY_EFFORT_AUTOMATIC,
-		.room_bytes = UINT64_MAX,
-	};
-	pick_segments(&run, percent_of(&run));
+	struct run run = {.store = store, .effort = effort, .free_bytes = UINT64_MAX};
+	pick_segments(&run, 0);
 	bool is_worthwhile = run.pick.count > 0;
 	release(&run);
 	return is_worthwhile;
-}
-
-/* Returns how many bytes of disk space a merge can get. */
-static uint64_t find_room(struct ary_store *store)
-{
-	return ary_space_mergeable_bytes(store) + ary_archive_count_bytes(store);
 }
 
 static uint64_t gain_bytes_min(const struct ary_store *store)
@@ -160,36 +143,16 @@ static uint64_t gain_bytes_min(const struct ary_store *store)
 	return ary_min_u64(ary_max_u64(bytes, GAIN_BYTES_MIN), GAIN_BYTES_MAX);
 }
 
-uint64_t ary_compaction_run_count_gain(struct ary_store *store)
+uint64_t ary_compaction_run_count_gain(struct ary_store *store, uint64_t free_bytes)
 {
-	struct run run = {
-		.store = store,
-		.effort = ARY_EFFORT_AUTOMATIC,
-		.is_urgent = true,
-		.room_bytes = find_room(store),
-	};
-	pick_segments(&run, 0);
+	struct run run = {.store = store, .free_bytes = free_bytes, .retain_ms = UINT64_MAX};
+	struct ary_picker_limits limits = limits_of(&run);
+	limits.percent = 0;
+	list_segments(&run);
+	ary_picker_pick(run.usage, run.count, &limits, &run.pick);
 	uint64_t bytes = run.pick.gain_bytes;
 	release(&run);
 	return bytes >= gain_bytes_min(store) ? bytes : 0;
-}
-
-/* Picks the segments of a pass. If writes lack space that merges can free, lowers the threshold
- * until the pick frees that much. */
-static void pick_enough(struct run *run)
-{
-	uint64_t lacking_bytes = ary_room_lacking_bytes(run->store);
-	uint64_t wanted_bytes = ary_max_u64(lacking_bytes, gain_bytes_min(run->store));
-	uint64_t percent = percent_of(run);
-	run->room_bytes = find_room(run->store);
-	run->is_urgent = lacking_bytes > 0 &&
-			 ary_compaction_run_count_gain(run->store) >= wanted_bytes;
-	pick_segments(run, percent);
-	while (run->is_urgent && run->pick.gain_bytes < wanted_bytes && percent > 0) {
-		release(run);
-		percent /= 2;
-		pick_segments(run, percent);
-	}
 }
 
 static bool picks_active(const struct run *run)
@@ -204,18 +167,23 @@ static bool picks_active(const struct run *run)
 static void choose(struct ary_store *store, struct ary_job *job)
 {
 	struct run *run = job->context;
-	run->status = atomic_load(&store->read_only) ? ary_store_ready(store, run->err) : ARY_OK;
+	run->status = atomic_load(&store->read_only) ? ary_store_check_writable(store, run->err)
+						     : ARY_OK;
 	if (run->status != ARY_OK)
 		return;
 	ARY_DCHECK(ary_audit_segments(store));
 	ARY_DCHECK(ary_audit_live_bytes(store));
 	ary_space_take_precount(store);
-	pick_enough(run);
-	run->outcome->was_urgent = run->outcome->was_urgent || run->is_urgent;
+	uint64_t bytes = ary_space_lacking_bytes(store);
+	run->free_bytes = ary_claim_bytes_max(store);
+	bool helps = bytes > 0 && ary_compaction_run_count_gain(store, run->free_bytes) >= bytes;
+	pick_segments(run, helps ? ary_max_u64(bytes, gain_bytes_min(store)) : 0);
+	if (run->is_urgent)
+		run->outcome->level = ARY_SPACE_STALLED;
 	if (picks_active(run))
 		run->status = ary_append_seal(store, run->err);
 	while (run->status == ARY_NO_SPACE && run->is_urgent &&
-	       ary_room_make_after_failure(store, true))
+	       ary_space_reclaim_after_failure(store, true))
 		run->status = ary_append_seal(store, run->err);
 	/* The merged segments will state that they reflect all writes up to `run->seq`. So use the
 	 * seq of the last stored record, not the store's seq counter. The counter may be higher,
@@ -223,37 +191,32 @@ static void choose(struct ary_store *store, struct ary_job *job)
 	run->seq = store->committer.seq_stored;
 }
 
+static uint64_t count_input_bytes(const struct run *run, const struct ary_pick_step *step)
+{
+	uint64_t bytes = 0;
+	for (size_t i = step->first; i < step->first + step->count; i++)
+		bytes += atomic_load(&run->candidates[i]->bytes);
+	return bytes;
+}
+
 static void report_selection(const struct run *run)
 {
 	struct ary_compactor *compactor = run->store->compactor;
-	uint64_t segments = 0;
-	uint64_t bytes = 0;
-	for (size_t i = 0; i < run->pick.count; i++) {
-		const struct ary_pick_step *step = &run->pick.steps[i];
-		segments += step->count;
-		for (size_t j = 0; j < step->count; j++)
-			bytes += atomic_load(&run->candidates[step->first + j]->bytes);
-	}
 	ary_mutex_lock(&compactor->lock);
-	compactor->report.selected_logs += segments;
-	compactor->report.selected_bytes += bytes;
+	for (size_t i = 0; i < run->pick.count; i++) {
+		compactor->report.selected_logs += run->pick.steps[i].count;
+		compactor->report.selected_bytes += count_input_bytes(run, &run->pick.steps[i]);
+	}
 	ary_mutex_unlock(&compactor->lock);
 }
 
-/* Returns a seq such that segment I has no value that was overwritten or deleted at or before it
- * (see "clean" in picker.h). Only for a segment that is not picked for a merge. */
-static uint64_t clean_seq(const struct run *run, size_t i)
-{
-	return run->usage[i].dead == 0 ? run->seq : run->candidates[i]->cleaned;
-}
-
-/* Lowers *CLEAN to the minimum of clean_seq() over the segments FIRST to END - 1. These are
- * segments that the picker has not chosen for a merge. */
+/* Lowers *CLEAN to a seq up to which the segments FIRST to END - 1 are clean (picker.h). Only for
+ * segments that were not merged. */
 static void lower_clean(const struct run *run, size_t first, size_t end, uint64_t *clean)
 {
 	for (size_t i = first; i < end; i++) {
-		uint64_t seq = clean_seq(run, i);
-		*clean = seq < *clean ? seq : *clean;
+		if (run->usage[i].dead > 0)
+			*clean = ary_min_u64(*clean, run->candidates[i]->cleaned);
 	}
 }
 
@@ -307,27 +270,24 @@ static enum ary_status run_merges(struct run *run, struct ary_error *err)
 			.seq = run->seq,
 			.retain_ms = run->retain_ms,
 			.kept_bytes = step->kept_bytes,
+			.stale_bytes = ary_less_u64(count_input_bytes(run, step), step->kept_bytes),
 			.wants_archive = wants_archive(run),
 			.is_urgent = run->is_urgent,
 		};
 		status = run_merge(run, &merge, &unreadable, err);
-		if (status == ARY_WOULD_BLOCK) {
-			status = ARY_OK;
-			lower_clean(run, step->first, end, &clean);
+		/* Damage is the most important failure to report. */
+		if (is_local_failure(run, status) && failure.status != ARY_CORRUPT) {
+			failure = *err;
+			failure.status = status;
 		}
-		if (is_local_failure(run, status)) {
-			/* Damage is the most important failure to report. */
-			if (failure.status != ARY_CORRUPT) {
-				failure = *err;
-				failure.status = status;
-			}
+		if (is_local_failure(run, status) || status == ARY_WOULD_BLOCK) {
 			status = ARY_OK;
 			lower_clean(run, step->first, end, &clean);
 		}
 		next = end;
 	}
 	if (unreadable != NULL)
-		note_unreadable(run->store->compactor, unreadable);
+		unreadable->was_unreadable = run->store->compactor->has_unreadable = true;
 	if (status != ARY_OK || failure.status == ARY_OK)
 		return status;
 	*err = failure;
@@ -380,34 +340,32 @@ enum ary_status ary_compaction_run(struct ary_store *store, enum ary_compaction_
 				   struct ary_compaction_outcome *out, struct ary_error *err)
 {
 	struct run run = {.store = store, .effort = effort, .outcome = out, .err = err};
-	size_t *unreadable_count = &store->compactor->unreadable_count;
 	struct ary_error purge_error;
+	if (effort == ARY_EFFORT_HASTENED || effort == ARY_EFFORT_PURGING)
+		out->level = ARY_SPACE_TIGHT;
 	enum ary_status prepared =
 		effort == ARY_EFFORT_FULL
 			? ary_purge_prepare(store, store->compactor->started_seq, &purge_error)
 			: ARY_OK;
 	/* Even if some deleted values cannot be dropped yet, merge to free space. The error is
 	 * reported at the end. */
-	enum ary_status status = prepared == ARY_BUSY || prepared == ARY_NO_SPACE ? ARY_OK
-										  : prepared;
-	if (status != ARY_OK) {
+	if (prepared != ARY_OK && prepared != ARY_BUSY && prepared != ARY_NO_SPACE) {
 		*err = purge_error;
-		return status;
+		return prepared;
 	}
 	if (effort == ARY_EFFORT_REQUESTED)
 		ary_catch_up_wait(store, store->compactor->started_seq,
 				  store->options.compact_percent / REQUESTED_DIVISOR);
 	/* First compact without the segments that earlier merges could not read; then with them.
 	 * Otherwise they would block all merges of their neighbours for ever. */
-	run.skips_unreadable = *unreadable_count > 0;
-	if (run.skips_unreadable)
-		status = run_passes(&run, err);
+	run.skips_unreadable = store->compactor->has_unreadable;
+	enum ary_status status = run.skips_unreadable ? run_passes(&run, err) : ARY_OK;
 	run.skips_unreadable = false;
 	if (status == ARY_OK)
 		status = run_passes(&run, err);
 	if (status != ARY_OK)
 		return status;
-	*unreadable_count = 0;
+	store->compactor->has_unreadable = false;
 	if (prepared != ARY_OK)
 		*err = purge_error;
 	return prepared;

@@ -8,19 +8,19 @@
 
 #include "store/compaction/compactor.h"
 
-/* Whether an automatic compaction would find a segment that is worth a merge. Does not access the
+/* Whether a run with EFFORT would find a segment that is worth a merge. Does not access the
  * disk. Threads: the commit thread's. */
-bool ary_compaction_run_is_worthwhile(struct ary_store *store);
+bool ary_compaction_run_is_worthwhile(struct ary_store *store, enum ary_compaction_effort effort);
 
-/* Returns how many bytes merges could drop from the log for writes that lack space. 0 if the gain
- * is not worth a stall. Threads: the commit thread's. */
-uint64_t ary_compaction_run_count_gain(struct ary_store *store);
+/* Returns how many bytes merges that may use FREE_BYTES could drop from the log, for writes that
+ * stall. 0 if the gain is not worth a stall. Threads: any. */
+uint64_t ary_compaction_run_count_gain(struct ary_store *store, uint64_t free_bytes);
 
 struct ary_compaction_outcome {
-	bool was_urgent;	   /* the run was to free the space that writes lack */
-	bool has_tried;		   /* a merge was picked, and not postponed */
-	bool has_shrunk;	   /* a merge has made the log smaller */
-	size_t postponed_segments; /* see claim.h */
+	enum ary_space_level level; /* for which the run was to free space; AMPLE: it was not */
+	bool has_tried;		    /* a merge was picked, and not postponed */
+	bool has_shrunk;	    /* a merge has made the log smaller */
+	size_t postponed_segments;  /* see claim.h */
 };
 
 /* Runs a compaction that rewrites as much as EFFORT says. Seals the active segment first if it is

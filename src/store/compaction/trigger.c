@@ -3,9 +3,12 @@
 
 #include "base/number.h"
 #include "store/compaction/catch_up.h"
+#include "store/compaction/claim.h"
 #include "store/compaction/compactor_private.h"
 #include "store/datadir/except_list.h"
-#include "store/space/room.h"
+#include "store/history/key_index_builder.h"
+#include "store/multiread/mapping.h"
+#include "store/space/admission.h"
 
 /* A compaction starts when half of the log or 1/CAPACITY_DIVISOR of the capacity is stale, but only
  * with STALE_BYTES_MIN. The history of one run yields as a whole, so a run must be a small part of
@@ -31,7 +34,7 @@ static bool is_stale_enough(struct ary_store *store, uint64_t stale_bytes)
 {
 	if (stale_bytes >= store->options.compact_stale_bytes)
 		return true;
-	if (atomic_load(&store->disk_full) && stale_bytes >= FULL_STALE_BYTES_MIN)
+	if (ary_space_level(store) == ARY_SPACE_FULL && stale_bytes >= FULL_STALE_BYTES_MIN)
 		return true;
 	return stale_bytes >= STALE_BYTES_MIN &&
 	       stale_bytes >= ary_min_u64(atomic_load(&store->segments.bytes) / 2,
@@ -44,7 +47,7 @@ static bool is_quiet(struct ary_store *store, uint64_t stale_bytes)
 {
 	uint64_t quiet_bytes = store->committer.quiet_stale_bytes;
 	uint64_t more = quiet_bytes / QUIET_DIVISOR;
-	if (atomic_load(&store->disk_full) && more > FULL_STALE_BYTES_MIN)
+	if (ary_space_level(store) == ARY_SPACE_FULL && more > FULL_STALE_BYTES_MIN)
 		more = FULL_STALE_BYTES_MIN;
 	return quiet_bytes > 0 && stale_bytes <= quiet_bytes + more;
 }
@@ -55,81 +58,84 @@ static bool is_enabled(struct ary_store *store)
 	       !atomic_load(&store->compactor->stopping);
 }
 
-bool ary_trigger_is_running(struct ary_store *store)
-{
-	struct ary_compactor *compactor = store->compactor;
-	ary_mutex_lock(&compactor->lock);
-	bool is_running = compactor->report.state == ARY_COMPACTION_RUNNING && !compactor->stopping;
-	ary_mutex_unlock(&compactor->lock);
-	return is_running;
-}
-
-/* Whether the last run has failed lately. An urgent run does not wait after a lack of space or a
- * cancel, because `futile_until_ns` keeps it from repeating itself. */
+/* Whether the last run has failed lately. After a lack of space or a cancel, an urgent run waits
+ * only if the last one was urgent too, and in vain. */
 static bool backs_off(struct ary_store *store, bool is_urgent)
 {
 	struct ary_compactor *compactor = store->compactor;
 	uint64_t now_ns = ary_monotonic_ns(store->options.env);
 	ary_mutex_lock(&compactor->lock);
 	enum ary_status status = compactor->report.status;
-	bool has_failed = status != ARY_OK && now_ns < compactor->ended_ns + RETRY_NS;
+	bool is_recent = now_ns < compactor->ended_ns + RETRY_NS;
 	ary_mutex_unlock(&compactor->lock);
-	if (!is_urgent)
-		return has_failed;
-	return now_ns < compactor->futile_until_ns ||
-	       (has_failed && status != ARY_NO_SPACE && status != ARY_CANCELLED);
+	if (is_urgent && (status == ARY_OK || status == ARY_NO_SPACE || status == ARY_CANCELLED))
+		return is_recent && compactor->futile_level == ARY_SPACE_STALLED;
+	return is_recent && status != ARY_OK;
 }
 
-uint64_t ary_trigger_count_reclaimable(struct ary_store *store)
+uint64_t ary_trigger_count_reclaimable(struct ary_store *store, uint64_t free_bytes)
 {
-	return is_enabled(store) && !backs_off(store, true) ? ary_compaction_run_count_gain(store)
-							    : 0;
+	if (!is_enabled(store) || backs_off(store, true))
+		return 0;
+	return ary_compaction_run_count_gain(store, free_bytes);
 }
 
-bool ary_trigger_is_due(struct ary_store *store)
+static bool is_due(struct ary_store *store)
 {
-	if (!is_enabled(store))
-		return false;
-	uint64_t lacking_bytes = ary_room_lacking_bytes(store);
-	if (lacking_bytes > 0 && !ary_trigger_is_running(store) &&
-	    ary_trigger_count_reclaimable(store) >= lacking_bytes)
+	uint64_t lacking_bytes = ary_space_lacking_bytes(store);
+	if (lacking_bytes > 0 && !ary_compactor_is_running(store) &&
+	    ary_trigger_count_reclaimable(store, ary_claim_bytes_max(store)) >= lacking_bytes)
 		return true;
 	uint64_t stale_bytes = count_stale_bytes(store);
 	if (!is_stale_enough(store, stale_bytes) || is_quiet(store, stale_bytes) ||
-	    ary_trigger_is_running(store) || backs_off(store, false))
+	    ary_compactor_is_running(store) || backs_off(store, false))
 		return false;
-	if (ary_compaction_run_is_worthwhile(store))
+	if (ary_compaction_run_is_worthwhile(store, ARY_EFFORT_AUTOMATIC))
 		return true;
 	store->committer.quiet_stale_bytes = stale_bytes;
 	ary_catch_up_defer(store);
 	return false;
 }
 
+/* Whether the active segment has grown by a block, which its key index lacks. */
+static bool take_new_block(struct ary_store *store)
+{
+	const struct ary_segment_entry *active = store->committer.active;
+	uint64_t before = store->compactor->active_block;
+	if (active != NULL)
+		store->compactor->active_block = ary_segment_number(active->segment) << 32 |
+						 active->bytes /
+							 store->options.key_index_block_bytes;
+	return store->compactor->active_block != before && ary_key_index_builder_is_needed(store);
+}
+
+void ary_trigger_consider(struct ary_store *store)
+{
+	if (take_new_block(store) || ary_mapping_needs_trim(store))
+		ary_compactor_wake(store);
+	if (is_enabled(store) && is_due(store))
+		(void)ary_compactor_request(store, ARY_EFFORT_AUTOMATIC);
+}
+
 bool ary_trigger_hasten(struct ary_store *store)
 {
-	struct ary_compactor *compactor = store->compactor;
-	if (!is_enabled(store) || ary_trigger_is_running(store) || backs_off(store, false) ||
-	    compactor->was_hastened_in_vain)
-		return false;
-	compactor->is_hastened = ary_compaction_run_is_worthwhile(store);
-	if (compactor->is_hastened || ary_except_list_text(store->options.history_except).size == 0)
-		return compactor->is_hastened;
-	atomic_store(&compactor->purges_tombstones, true);
-	compactor->is_hastened = ary_compaction_run_is_worthwhile(store);
-	atomic_store(&compactor->purges_tombstones, compactor->is_hastened);
-	return compactor->is_hastened;
+	if (!is_enabled(store) || ary_compactor_is_running(store) || backs_off(store, false) ||
+	    store->compactor->futile_level == ARY_SPACE_TIGHT)
+		return ary_compactor_is_running(store);
+	if (ary_compaction_run_is_worthwhile(store, ARY_EFFORT_HASTENED))
+		(void)ary_compactor_request(store, ARY_EFFORT_HASTENED);
+	else if (ary_except_list_text(store->options.history_except).size > 0 &&
+		 ary_compaction_run_is_worthwhile(store, ARY_EFFORT_PURGING))
+		(void)ary_compactor_request(store, ARY_EFFORT_PURGING);
+	return ary_compactor_is_running(store);
 }
 
 void ary_trigger_note_outcome(struct ary_store *store, const struct ary_compaction_outcome *outcome)
 {
-	struct ary_compactor *compactor = store->compactor;
-	compactor->was_hastened_in_vain = compactor->is_hastened && !outcome->has_shrunk;
-	compactor->is_hastened = false;
-	atomic_store(&compactor->purges_tombstones, false);
-	bool is_futile = outcome->was_urgent && !outcome->has_shrunk &&
-			 outcome->postponed_segments == 0;
-	compactor->futile_until_ns = is_futile ? ary_monotonic_ns(store->options.env) + RETRY_NS
-					       : 0;
+	/* A postponed merge is not in vain, because it runs once a write needs it. */
+	bool may_help = outcome->has_shrunk ||
+			(outcome->level == ARY_SPACE_STALLED && outcome->postponed_segments > 0);
+	store->compactor->futile_level = may_help ? ARY_SPACE_AMPLE : outcome->level;
 	/* Otherwise the next run would start at once, and again merge nothing. */
 	store->committer.quiet_stale_bytes = outcome->has_tried ? 0 : count_stale_bytes(store);
 	if (!outcome->has_tried)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Decides when an automatic compaction starts: when enough bytes are stale, or when writes lack
- * space that merges can free (store/space/room.h).
+ * space that merges can free (store/space/admission.h).
  *
  * Threads: the commit thread's. */
 #ifndef ARY_STORE_COMPACTION_TRIGGER_H
@@ -8,17 +8,16 @@
 
 #include "store/compaction/run.h"
 
-bool ary_trigger_is_running(struct ary_store *store);
+/* Wakes the compaction thread for a run, or for its other work, if that is due. */
+void ary_trigger_consider(struct ary_store *store);
 
-/* Whether a run should begin now. */
-bool ary_trigger_is_due(struct ary_store *store);
-
-/* Whether a run must begin now, because history would yield otherwise. Any segment that is worth a
- * merge is enough. Without one, a store with excepted keys gives up its tombstones. */
+/* Begins a run however few bytes are stale, because history would yield otherwise. Any segment that
+ * is worth a merge is enough. Returns whether a compaction runs now. */
 bool ary_trigger_hasten(struct ary_store *store);
 
-/* Returns how many bytes automatic compaction would free if a write stalled now. */
-uint64_t ary_trigger_count_reclaimable(struct ary_store *store);
+/* Returns how many bytes automatic compaction would free if a write stalled now, and merges could
+ * use FREE_BYTES. Threads: any. */
+uint64_t ary_trigger_count_reclaimable(struct ary_store *store, uint64_t free_bytes);
 
 /* Call this at the end of each run. */
 void ary_trigger_note_outcome(struct ary_store *store,

@@ -34,13 +34,14 @@ struct ary_segment_entry {
 	struct ary_segment *segment;	       /* holds one reference */
 	uint32_t slot;			       /* of `segment`; set by the table */
 	struct ary_segment_entry *bucket_next; /* the next entry in its chain of `buckets` */
-	bool sealed;
+	_Atomic bool sealed;
 	/* the segment is the output of a merge, and begins with a Base or Merge record */
 	bool merged;
 	bool is_replicated; /* has a format version for replicated stores */
 	/* The hint file SNAPSHOT has the keys of this segment, so opening the store need not read
 	 * the segment. */
 	bool in_snapshot;
+	bool was_unreadable;	    /* for a merge; set by the compaction thread */
 	_Atomic uint64_t seq_first; /* the seq of the segment's first record; 0 while it has none */
 	/* For a merged segment: the lowest number among the segments that it replaces. For any
 	 * other segment: its own number. */

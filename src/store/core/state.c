@@ -87,7 +87,7 @@ bool ary_store_is_hung(const struct ary_store *store)
 	return hung_call != 0 && hung_call > atomic_load(&store->disk_calls.returned);
 }
 
-enum ary_status ary_store_ready(struct ary_store *store, struct ary_error *err)
+enum ary_status ary_store_check_writable(struct ary_store *store, struct ary_error *err)
 {
 	if (atomic_load(&store->read_only)) {
 		ary_mutex_lock(&store->fault_lock);
@@ -101,9 +101,6 @@ enum ary_status ary_store_ready(struct ary_store *store, struct ary_error *err)
 	}
 	if (ary_store_is_hung(store))
 		return ary_fail(err, ARY_READ_ONLY, ARY_HUNG_TEXT);
-	/* A follower forwards writes to the leader, so its own full disk does not refuse them. */
-	if (atomic_load(&store->disk_full) && !atomic_load(&store->is_follower))
-		return ary_fail(err, ARY_NO_SPACE, "the disk is full; deletes are still accepted");
 	return ARY_OK;
 }
 

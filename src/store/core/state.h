@@ -119,8 +119,6 @@ struct ary_committer {
 	bool sync_promised; /* an fsync is scheduled for some unsynced data */
 	/* when the unsynced data must be synced; valid only if `sync_promised` */
 	uint64_t sync_due_ns;
-	/* the log message `disk_full` was written, and no `disk_has_room` has followed yet */
-	bool full_logged;
 	/* How many bytes were stale when the compactor last found no segment worth compacting. It
 	 * searches again only when that number has grown enough. 0: it searches at the next
 	 * chance. */
@@ -159,14 +157,14 @@ struct ary_visibility {
 /* Callbacks through which the store's lower layers call the code of higher folders, which they
  * may not include. open.c sets the functions. */
 struct ary_store_callbacks {
-	void (*consider_compaction)(struct ary_store *store); /* set to ary_compactor_consider */
+	void (*consider_compaction)(struct ary_store *store); /* set to ary_trigger_consider */
 	void (*wake_compactor)(struct ary_store *store);      /* set to ary_compactor_wake */
 	void (*give_up_snapshot)(struct ary_store *store);    /* ary_snapshot_disable */
-	/* What yields disk space to writes (store/space/room.h). */
+	/* What yields disk space to writes (store/space/admission.h). */
 	bool (*drop_key_indexes)(struct ary_store *store);
 	uint64_t (*count_archive)(struct ary_store *store);
 	bool (*yield_archive)(struct ary_store *store, uint64_t bytes);
-	uint64_t (*count_reclaimable)(struct ary_store *store);
+	uint64_t (*count_reclaimable)(struct ary_store *store, uint64_t free_bytes);
 	bool (*hasten_compaction)(struct ary_store *store);
 	/* Admission control; all three are NULL in a store without it. `admit` gets each valid
 	 * write. If it returns true, it has taken the write, and queues or answers it sooner or
@@ -298,8 +296,8 @@ struct ary_store {
 	_Atomic uint64_t suspect_files;
 	/* the file system cannot fsync directories; that was logged */
 	_Atomic bool dir_sync_unsupported;
-	_Atomic uint64_t archived_bytes; /* size of the archive; 0 until its table is loaded */
-	_Atomic bool disk_full;
+	_Atomic uint64_t archived_bytes;  /* size of the archive; 0 until its table is loaded */
+	_Atomic uint64_t key_index_bytes; /* of the key indexes that their builder knows */
 	_Atomic bool read_only;
 	struct ary_mutex fault_lock;
 	struct ary_error fault; /* under fault_lock: why read_only is set */
@@ -310,6 +308,9 @@ struct ary_store {
  * `opened_read_only` the lock is shared, and `lock_file` stays NULL if the folder has no such file.
  * The caller closes all three, also after a failure. */
 ARY_MUST_CHECK enum ary_status ary_store_open_dirs(struct ary_store *store, struct ary_error *err);
+
+/* As ary_store_ready, but a full disk is OK. Threads: any. */
+enum ary_status ary_store_check_writable(struct ary_store *store, struct ary_error *err);
 
 /* Syncs DIR, one of the store's directories. If the file system does not sync directories, this
  * logs a warning once and returns OK. Threads: any. */

@@ -20,7 +20,7 @@
 enum { PARTIAL_BLOCK_DIVISOR = 16 };
 
 /* A table is built only if the free disk space beyond the reserve is at least 1/FREE_DIVISOR of the
- * size of the files to index. That is less than the headroom that history leaves. */
+ * size of the files to index. That is less than the reserve that history leaves. */
 enum { FREE_DIVISOR = 32 };
 
 /* A pass asks whether to yield once in this many key indexes that it reads. Asking after each one
@@ -302,6 +302,7 @@ bool ary_key_index_builder_drop_all(struct ary_store *store)
 {
 	static const struct ary_key_index_builder none;
 	struct sweep sweep = {.builder = &none};
+	atomic_store(&store->key_index_bytes, 0);
 	return ary_archive_dir(store, false, &sweep.dir, NULL) == ARY_OK &&
 	       ary_dir_list(sweep.dir, sweep_file, &sweep, NULL) == ARY_OK && sweep.has_removed;
 }
@@ -335,13 +336,18 @@ static uint64_t measure_store(struct ary_store *store)
 	return ary_segment_table_sum(&store->segments).bytes + stats.history_bytes;
 }
 
+static bool must_go(const struct ary_store *store)
+{
+	return ary_space_yields(ary_space_level(store), ARY_SPACE_KEY_INDEXES, false);
+}
+
 /* Whether the store is writable, and the disk has room for the key indexes. */
 static bool may_build(const struct pass *pass)
 {
 	struct ary_store *store = pass->store;
 	uint64_t free_bytes;
 	uint64_t total_bytes;
-	return !atomic_load(&store->read_only) && !atomic_load(&store->disk_full) &&
+	return !atomic_load(&store->read_only) && !must_go(store) &&
 	       (ary_dir_space(store->dir, &free_bytes, &total_bytes, NULL) != ARY_OK ||
 		free_bytes >= ary_space_reserve_bytes(store) + pass->bytes / FREE_DIVISOR);
 }
@@ -420,6 +426,15 @@ static void remove_all(struct ary_key_index_builder *builder, struct ary_store *
 {
 	ary_key_index_builder_release(builder);
 	builder->is_swept = sweep_tables(store, builder);
+	atomic_store(&store->key_index_bytes, 0);
+}
+
+static uint64_t count_bytes(const struct ary_key_index_builder *builder)
+{
+	uint64_t bytes = 0;
+	for (size_t i = 0; i < builder->count; i++)
+		bytes += builder->notes[i].done.bytes;
+	return bytes;
 }
 
 size_t ary_key_index_builder_run(struct ary_key_index_builder *builder, struct ary_store *store,
@@ -428,8 +443,7 @@ size_t ary_key_index_builder_run(struct ary_key_index_builder *builder, struct a
 	struct pass pass = {.store = store, .pacer = pacer, .should_yield = should_yield};
 	if (!store->options.scrub || atomic_load(&store->read_only))
 		return 0;
-	/* Key indexes are only caches. */
-	if (atomic_load(&store->disk_full)) {
+	if (must_go(store)) {
 		remove_all(builder, store);
 		return 0;
 	}
@@ -452,6 +466,7 @@ size_t ary_key_index_builder_run(struct ary_key_index_builder *builder, struct a
 	for (size_t i = 0; should_continue && i < builder->count; i++)
 		should_continue = build_tables(&pass, &builder->notes[i]);
 	ary_history_files_unref(pass.files);
+	atomic_store(&store->key_index_bytes, count_bytes(builder));
 	return pass.built;
 }
 

@@ -15,7 +15,7 @@
 #include "store/datadir/validate.h"
 #include "store/placement/write_guard.h"
 #include "store/raftlog/raft_log_private.h"
-#include "store/space/headroom.h"
+#include "store/space/space.h"
 #include "store/timeline/timeline.h"
 
 /* ---- Measuring the newly committed entries ---- */
@@ -220,7 +220,7 @@ static enum ary_status apply_record(struct ary_store *store, const struct ary_re
 	struct ary_raft_log *raft_log = store->committer.raft_log;
 	switch (record->op) {
 	case ARY_OP_SET:
-		ary_headroom_note_values(store, location->size);
+		ary_space_note_values(store, location->size);
 		return apply_set(store, record, location);
 	case ARY_OP_RM:
 		atomic_fetch_add(&store->counters.removes, 1);
@@ -231,7 +231,7 @@ static enum ary_status apply_record(struct ary_store *store, const struct ary_re
 		ary_apply_remove_key(store, record->key);
 		return ARY_OK;
 	case ARY_OP_PART:
-		ary_headroom_note_values(store, location->size);
+		ary_space_note_values(store, location->size);
 		return apply_part(store, record, location);
 	case ARY_OP_TERM:
 		atomic_store(&store->term_seq, record->seq);

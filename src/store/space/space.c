@@ -22,19 +22,28 @@ static const uint64_t MISSED_BYTES_MAX = 64 << 10;
 enum { SEGMENT_DIVISOR = 64 };
 static const uint64_t SEGMENT_BYTES_MIN = 1 << 20;
 
-/* The slack is this fraction of `disk_reserve_bytes`, and at most SLACK_BYTES_MAX. */
-enum { SLACK_DIVISOR = 32 };
-static const uint64_t SLACK_BYTES_MAX = 256 << 10;
+/* A merge leaves this fraction of `disk_reserve_bytes`, and at most MERGE_RESERVE_BYTES_MAX. */
+enum { MERGE_RESERVE_DIVISOR = 32, MERGE_RESERVE_BYTES_MAX = 256 << 10 };
 
-struct ary_space *ary_space_create(const struct ary_store_options *options)
+struct ary_space *ary_space_create(void)
 {
 	struct ary_space *space = ARY_NEW(struct ary_space);
 	space->capacity_bytes = UNKNOWN_BYTES;
-	space->reserve_bytes = options->disk_reserve_bytes;
 	return space;
 }
 
+enum ary_space_level ary_space_level(const struct ary_store *store)
+{
+	return store->space->level;
+}
+
 /* ---- Sizes that follow the volume ---- */
+
+static uint64_t capacity_at(const struct ary_store *store, uint64_t free_bytes)
+{
+	return ary_min_u64(free_bytes, UNKNOWN_BYTES) + atomic_load(&store->segments.bytes) +
+	       atomic_load(&store->archived_bytes);
+}
 
 uint64_t ary_space_capacity_bytes(const struct ary_store *store)
 {
@@ -47,67 +56,66 @@ uint64_t ary_space_segment_bytes(const struct ary_store *store)
 }
 
 /* The group that fills a segment exceeds the segment's size, and grows when it is encoded. */
-static uint64_t sealed_bytes_max(const struct ary_store *store)
+static uint64_t sealed_bytes_max(const struct ary_store *store, uint64_t capacity_bytes)
 {
-	return ary_space_segment_bytes(store) + 2 * store->options.batch_bytes_max;
+	return ary_max_u64(capacity_bytes / SEGMENT_DIVISOR, SEGMENT_BYTES_MIN) +
+	       2 * store->options.batch_bytes_max;
 }
 
 bool ary_space_is_oversized(const struct ary_store *store, uint64_t kept_bytes)
 {
-	return kept_bytes > sealed_bytes_max(store);
+	return kept_bytes > sealed_bytes_max(store, store->space->capacity_bytes);
 }
 
-uint64_t ary_space_slack_bytes(const struct ary_store *store)
-{
-	return ary_min_u64(store->options.disk_reserve_bytes / SLACK_DIVISOR, SLACK_BYTES_MAX);
-}
-
-uint64_t ary_space_merge_reserve_after(const struct ary_store *store, uint64_t more)
-{
-	const struct ary_store_options *options = &store->options;
-	const struct ary_segment_entry *active = store->committer.active;
-	/* A cache leaves room for its merges by itself (store/cache/admission.c). */
-	if (options->disk_reserve_bytes == 0 || options->cache_bytes > 0)
-		return 0;
-	uint64_t full_bytes = ary_min_u64(ary_space_segment_bytes(store), options->rotate_bytes);
-	uint64_t active_bytes = active == NULL ? 0 : atomic_load(&active->bytes);
-	uint64_t bytes = ary_max_u64(store->space->largest_bytes,
-				     ary_min_u64(active_bytes + more, full_bytes));
-	return ary_min_u64(bytes, sealed_bytes_max(store)) + 2 * ary_space_slack_bytes(store);
-}
-
-uint64_t ary_space_reserve_after(const struct ary_store *store, uint64_t more)
+static uint64_t reserve_of(const struct ary_store *store, enum ary_space_user user,
+			   uint64_t capacity_bytes, uint64_t largest_bytes)
 {
 	uint64_t bytes_min = store->options.disk_reserve_bytes;
-	uint64_t merge_bytes = ary_space_merge_reserve_after(store, more);
-	uint64_t delete_bytes = ary_max_u64(merge_bytes, bytes_min) / 2;
-	return ary_max_u64(bytes_min, merge_bytes + delete_bytes);
+	uint64_t bytes = ary_min_u64(bytes_min / MERGE_RESERVE_DIVISOR, MERGE_RESERVE_BYTES_MAX);
+	if (user == ARY_SPACE_FOR_MERGES)
+		return bytes;
+	bytes = 2 * bytes + ary_min_u64(largest_bytes, sealed_bytes_max(store, capacity_bytes));
+	/* A cache provides for its merges by itself (store/cache/admission.c). */
+	if (bytes_min == 0 || store->options.cache_bytes > 0)
+		bytes = 0;
+	if (user == ARY_SPACE_FOR_DELETES)
+		return bytes;
+	return ary_max_u64(bytes_min, bytes + ary_max_u64(bytes, bytes_min) / 2);
+}
+
+uint64_t ary_space_reserve(const struct ary_store *store, enum ary_space_user user, uint64_t more)
+{
+	const struct ary_segment_entry *active = store->committer.active;
+	uint64_t full_bytes =
+		ary_min_u64(ary_space_segment_bytes(store), store->options.rotate_bytes);
+	uint64_t active_bytes = more + (active == NULL ? 0 : atomic_load(&active->bytes));
+	return reserve_of(store, user, store->space->capacity_bytes,
+			  ary_max_u64(store->space->largest_bytes,
+				      ary_min_u64(active_bytes, full_bytes)));
+}
+
+uint64_t ary_space_reserve_at(const struct ary_store *store, uint64_t free_bytes)
+{
+	return reserve_of(store, ARY_SPACE_FOR_VALUES, capacity_at(store, free_bytes),
+			  store->space->largest_bytes);
 }
 
 uint64_t ary_space_reserve_bytes(const struct ary_store *store)
 {
-	return atomic_load(&store->space->reserve_bytes);
+	return reserve_of(store, ARY_SPACE_FOR_VALUES, store->space->capacity_bytes,
+			  store->space->largest_bytes);
 }
 
 uint64_t ary_space_reported_bytes(const struct ary_store *store)
 {
-	return atomic_load(&store->space->reported_bytes);
+	return store->space->reported_bytes;
 }
 
-static uint64_t usable(const struct ary_store *store, uint64_t free_bytes)
-{
-	return ary_less_u64(free_bytes, ary_space_reserve_after(store, 0));
-}
-
-uint64_t ary_space_usable_bytes(const struct ary_store *store)
-{
-	return usable(store, store->space->free_bytes);
-}
-
-uint64_t ary_space_mergeable_bytes(const struct ary_store *store)
+uint64_t ary_space_free_bytes(const struct ary_store *store, enum ary_space_user user)
 {
 	uint64_t free_bytes = store->space->free_bytes;
-	return free_bytes - ary_min_u64(ary_space_slack_bytes(store), free_bytes / 2);
+	uint64_t bytes = ary_less_u64(free_bytes, ary_space_reserve(store, user, 0));
+	return user == ARY_SPACE_FOR_MERGES ? ary_max_u64(bytes, free_bytes / 2) : bytes;
 }
 
 /* ---- Measuring ---- */
@@ -117,18 +125,20 @@ uint64_t ary_space_mergeable_bytes(const struct ary_store *store)
  * An exact count is slow, so `exact_bytes` serves as an estimate.
  *
  * Returns whether that estimate is good enough, given the FREE_BYTES that the file system reports.
- * It is not if it leaves less than half as much usable space as FREE_BYTES does. Nor if FREE_BYTES
- * has room for one group, but the estimate has not. From there on the estimate must stay close to
+ * It is not if it leaves less than half as much for values as FREE_BYTES does. Nor if FREE_BYTES
+ * is enough for one group, but the estimate is not. From there on the estimate must stay close to
  * FREE_BYTES, because a follower replicates into the reserve, and stops when the estimate says that
  * it is used up. */
 static bool is_estimate_good(const struct ary_store *store, uint64_t free_bytes)
 {
-	uint64_t left = store->space->exact_bytes;
+	uint64_t exact_bytes = store->space->exact_bytes;
 	uint64_t more = store->options.batch_bytes_max;
-	uint64_t usable_bytes = usable(store, free_bytes);
-	bool is_too_little = usable(store, left) < more &&
-			     (usable_bytes >= more || free_bytes > left + MISSED_BYTES_MAX);
-	return usable(store, left) >= usable_bytes / 2 && !is_too_little;
+	uint64_t reserve_bytes = ary_space_reserve(store, ARY_SPACE_FOR_VALUES, 0);
+	uint64_t estimated = ary_less_u64(exact_bytes, reserve_bytes);
+	uint64_t reported = ary_less_u64(free_bytes, reserve_bytes);
+	bool is_too_little = estimated < more &&
+			     (reported >= more || free_bytes > exact_bytes + MISSED_BYTES_MAX);
+	return estimated >= reported / 2 && !is_too_little;
 }
 
 enum precision {
@@ -174,13 +184,15 @@ static void measure(struct ary_store *store, enum precision precision)
 	space->free_bytes = ary_max_u64(free_bytes, ary_min_u64(space->free_bytes,
 								free_bytes + space->claimed_bytes));
 	if (space->claimed_bytes == 0)
-		space->capacity_bytes = ary_min_u64(reported_bytes, UNKNOWN_BYTES) +
-					atomic_load(&store->segments.bytes) +
-					atomic_load(&store->archived_bytes);
+		space->capacity_bytes = capacity_at(store, reported_bytes);
 	space->largest_bytes = find_largest(&store->segments);
 	space->checked_ns = ary_monotonic_ns(store->options.env);
-	space->knows_obtainable = false;
-	atomic_store(&space->reserve_bytes, ary_space_reserve_after(store, 0));
+	space->reclaimable.merge_bytes = UINT64_MAX;
+}
+
+void ary_space_open(struct ary_store *store)
+{
+	store->space->largest_bytes = find_largest(&store->segments);
 }
 
 void ary_space_measure(struct ary_store *store)
@@ -196,8 +208,7 @@ void ary_space_recount(struct ary_store *store)
 void ary_space_precount(struct ary_store *store)
 {
 	uint64_t appended_bytes = atomic_load(&store->space->appended_bytes);
-	uint64_t free_bytes;
-	uint64_t total_bytes;
+	uint64_t free_bytes, total_bytes;
 	if (ary_dir_space_exact(store->dir, &free_bytes, &total_bytes, NULL) == ARY_OK)
 		atomic_store(&store->space->precounted_bytes,
 			     ary_min_u64(free_bytes, UNKNOWN_BYTES) + appended_bytes);
@@ -207,16 +218,15 @@ void ary_space_take_precount(struct ary_store *store)
 {
 	struct ary_space *space = store->space;
 	uint64_t bytes = atomic_exchange(&space->precounted_bytes, 0);
-	bool lacks_room = space->wanted_bytes > 0 || atomic_load(&store->disk_full);
 	if (bytes > 0)
 		space->exact_bytes = ary_less_u64(bytes, atomic_load(&space->appended_bytes));
-	measure(store, lacks_room ? NOT_TOO_LOW : ESTIMATED);
+	measure(store, space->level >= ARY_SPACE_STALLED ? NOT_TOO_LOW : ESTIMATED);
 }
 
 void ary_space_refresh(struct ary_store *store, uint64_t now_ns)
 {
 	struct ary_space *space = store->space;
-	space->knows_obtainable = false;
+	space->reclaimable.merge_bytes = UINT64_MAX;
 	if (space->checked_ns == 0 || now_ns > space->checked_ns + AGE_NS_MAX)
 		measure(store, ESTIMATED);
 }
@@ -227,8 +237,9 @@ void ary_space_note_appended(struct ary_store *store, uint64_t bytes)
 	atomic_fetch_add(&space->appended_bytes, bytes);
 	space->free_bytes = ary_less_u64(space->free_bytes, bytes);
 	space->exact_bytes = ary_less_u64(space->exact_bytes, bytes);
-	space->largest_bytes = ary_max_u64(space->largest_bytes,
-					   ary_segment_bytes(store->committer.active->segment));
+	uint64_t active_bytes = ary_segment_bytes(store->committer.active->segment);
+	if (active_bytes > space->largest_bytes)
+		space->largest_bytes = active_bytes;
 }
 
 /* ---- Merges ---- */
@@ -249,7 +260,7 @@ void ary_space_end_claim(struct ary_store *store)
 	ary_space_take_precount(store);
 }
 
-void ary_space_note_omitted(struct ary_store *store, uint64_t stale_bytes, uint64_t omitted_bytes)
+void ary_space_note_merge(struct ary_store *store, uint64_t stale_bytes, uint64_t history_bytes)
 {
 	struct ary_space *space = store->space;
 	if (space->stale_bytes > space->capacity_bytes / 4) {
@@ -257,14 +268,12 @@ void ary_space_note_omitted(struct ary_store *store, uint64_t stale_bytes, uint6
 		space->omitted_bytes /= 2;
 	}
 	space->stale_bytes += stale_bytes;
-	space->omitted_bytes += omitted_bytes;
+	space->omitted_bytes += ary_less_u64(stale_bytes, history_bytes);
 }
 
-uint64_t ary_space_omittable_bytes(const struct ary_store *store)
+uint64_t ary_space_reclaimable_without_history(const struct ary_store *store)
 {
 	const struct ary_space *space = store->space;
-	if (space->omitted_bytes == 0)
-		return 0;
 	uint64_t percent = space->omitted_bytes / (space->stale_bytes / 100 + 1);
 	uint64_t bytes = ary_less_u64(atomic_load(&store->segments.bytes) +
 					      atomic_load(&store->segments.replaced_bytes),

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* What a store knows of its disk space, private to this folder. Threads: the commit thread's,
- * except for the atomic fields. */
+/* What a store knows of its disk space, private to this folder. Threads: the commit thread's. Any
+ * thread may read the atomic fields. */
 #ifndef ARY_STORE_SPACE_SPACE_PRIVATE_H
 #define ARY_STORE_SPACE_SPACE_PRIVATE_H
 
@@ -17,46 +17,46 @@ struct ary_space {
 	/* the count of ary_space_precount, plus `appended_bytes` before it; 0: none is waiting */
 	_Atomic uint64_t precounted_bytes;
 	uint64_t total_bytes; /* size of the file system; 0: unknown */
-	uint64_t capacity_bytes;
-	uint64_t largest_bytes; /* size of the largest segment */
-	uint64_t claimed_bytes; /* for the running merge */
+	_Atomic uint64_t capacity_bytes;
+	_Atomic uint64_t largest_bytes; /* size of the largest segment */
+	_Atomic uint64_t claimed_bytes; /* for the running merge */
 	/* The most that this merge frees. At its end, neither the segments nor the free space show
 	 * these bytes for a moment. */
-	uint64_t gain_bytes;
-	_Atomic uint64_t reserve_bytes;
+	_Atomic uint64_t gain_bytes;
 	_Atomic uint64_t reported_bytes;
-	/* decaying sums of ary_space_note_omitted */
+	/* decaying sums of what merges have dropped: all of it, and what was not history */
 	uint64_t stale_bytes;
 	uint64_t omitted_bytes;
 
-	/* ---- room.c ---- */
-	uint64_t wanted_bytes;	/* the free space that a stalled write waits for; or 0 */
-	uint64_t refused_bytes; /* of the leader's last entries, if they did not fit; or 0 */
-	uint64_t stalled_ns;	/* since when writes stall although no merge has ended; or 0 */
-	uint64_t retry_ns;	/* when a stalled group is tried again */
-	uint64_t probe_ns;	/* a full disk is not checked again before this time */
-	/* what history and compaction could free, as of the last refresh, if `knows_obtainable` */
-	uint64_t obtainable_bytes;
-	bool knows_obtainable;
+	/* ---- admission.c ---- */
+	_Atomic enum ary_space_level level;
+	/* as of the last measurement; a `merge_bytes` of UINT64_MAX: not counted yet */
+	struct ary_space_reclaimable reclaimable;
+	uint64_t wanted_bytes;	     /* the free space that a stalled write waits for; or 0 */
+	_Atomic uint64_t stalled_ns; /* since when writes stall although no merge has ended; or 0 */
+	uint64_t retry_ns;	     /* when a stalled group is tried again */
+	uint64_t refused_ns;	     /* the last refusal; 0: none since `disk_has_room` */
+	uint64_t refused_bytes;	     /* of the leader's last entries, if they did not fit; or 0 */
 	/* History that has yielded to failures which the free space does not explain. It has helped
 	 * once `appended_bytes` reaches `trial_end_bytes`. */
 	uint64_t trial_bytes;
 	uint64_t trial_end_bytes;
 
-	/* ---- headroom.c ---- */
+	/* ---- history_reserve.c ---- */
 	_Atomic uint64_t debt_bytes;
-	_Atomic uint64_t due_goal_bytes; /* the free space to keep; 0: the debt is not due */
+	_Atomic uint64_t due_reserve_bytes; /* 0: the debt is not due */
 };
 
-/* Returns the free space that even a merge leaves, for Seals and the file system's own needs. */
-uint64_t ary_space_slack_bytes(const struct ary_store *store);
+/* Refreshes the cached figures. Misses no free space that the file system reports. */
+void ary_space_measure(struct ary_store *store);
 
-/* Return the free space that a merge of the largest segment needs, and the whole reserve, once the
- * log has grown by MORE bytes. */
-uint64_t ary_space_merge_reserve_after(const struct ary_store *store, uint64_t more);
-uint64_t ary_space_reserve_after(const struct ary_store *store, uint64_t more);
+/* Returns the reserve that USER leaves, once the log has grown by MORE bytes. */
+uint64_t ary_space_reserve(const struct ary_store *store, enum ary_space_user user, uint64_t more);
 
-/* Estimates, from the latest merges, how many bytes compaction will free at no cost of history. */
-uint64_t ary_space_omittable_bytes(const struct ary_store *store);
+/* Returns the reserve that values would leave if FREE_BYTES were free. Threads: any. */
+uint64_t ary_space_reserve_at(const struct ary_store *store, uint64_t free_bytes);
+
+/* Estimates, from the latest merges, how much is reclaimable at no cost of history. */
+uint64_t ary_space_reclaimable_without_history(const struct ary_store *store);
 
 #endif

@@ -94,6 +94,8 @@ TEST_WITH(full_disk_shows_in_readiness_and_stats, NULL, NULL)
 	api_fixture_create(&fixture, NULL);
 	fault_env_set_space(fixture.faults, 0, 1000);
 	api_fixture_serve(&fixture);
+	expect_body_has(&fixture, "/readyz", 503, "[-]disk failed: ");
+	expect_body_has(&fixture, "/metrics", 200, "\naryavarth_ready 0\n");
 	expect_problem(&fixture, "PUT", "/keys/new", 507, "no-space");
 	assert_int_equal(api_send(&fixture, "GET", "/keys/new"), 404);
 	expect_body_has(&fixture, "/readyz", 503, "[-]disk failed: ");

@@ -211,7 +211,7 @@ TEST(large_value_moved_to_another_shard_is_not_archived_even_if_it_spans_several
 	assert_int_equal(large_name(test.store, upload, "p/1"), ARY_OK);
 	ary_upload_close(upload);
 	move_away("p/1");
-	ary_compactor_constrain(test.store, 1, false);
+	ary_compactor_constrain(test.store, 1, ARY_SPACE_AMPLE);
 	compact();
 	assert_true(test.store->segments.merges > 2);
 	assert_int_equal(count_records(ARY_OP_PART, ""), 0);

@@ -20,7 +20,7 @@ struct row {
 	const char *steps; /* "first+count", and "too large: n" where segments do not fit */
 };
 
-#define PERCENT(n) {.percent = (n), .bytes_max = 1000, .room_bytes = UINT64_MAX}
+#define PERCENT(n) {.percent = (n), .bytes_max = 1000, .free_bytes = UINT64_MAX}
 #define LOG(l, d) {.bytes = (l) + (d), .live = (l), .dead = (d)}
 #define UNREADABLE(l, d) {.bytes = (l) + (d), .live = (l), .dead = (d), .unreadable = true}
 #define TOMBSTONES(l, d, t) \
@@ -45,10 +45,10 @@ static const struct row rows[] = {
 	{"as far as a quarter of what is won", PERCENT(25),
 	 {LOG(40, 0), LOG(90, 0), LOG(120, 0), LOG(100, 800)}, "2+2"},
 	{"all is merged when all is small", {.percent = 90, .bytes_max = 1000000,
-					     .room_bytes = UINT64_MAX},
+					     .free_bytes = UINT64_MAX},
 	 {LOG(1000, 1), LOG(1000, 0), LOG(1000, 0)}, "0+3"},
 	{"and only when there is something to win", {.percent = 0, .bytes_max = 1000000,
-						     .room_bytes = UINT64_MAX},
+						     .free_bytes = UINT64_MAX},
 	 {LOG(1000, 0), LOG(1000, 0), LOG(1000, 0)}, ""},
 	{"tombstones of the lowest log can go", PERCENT(25), {TOMBSTONES(100, 0, 900)}, "0+1"},
 	{"those above clean logs, too", PERCENT(25),
@@ -60,16 +60,16 @@ static const struct row rows[] = {
 	 {LOG(900, 100), LOG(900, 0), TOMBSTONES(50, 0, 500), TOMBSTONES(50, 0, 501)}, "0+1 2+2"},
 	{"unless they would stay all the same", PERCENT(25),
 	 {LOG(900, 100), TOMBSTONES(9000, 0, 1100)}, ""},
-	{"or it cannot be cleaned", {.percent = 25, .bytes_max = 1000, .room_bytes = 800},
+	{"or it cannot be cleaned", {.percent = 25, .bytes_max = 1000, .free_bytes = 800},
 	 {LOG(900, 100), TOMBSTONES(100, 0, 1100)}, ""},
 	{"tombstones for followers stay, and are no reason for a merge", PERCENT(25),
 	 {{.bytes = 1000, .live = 100, .retained = 900}, LOG(900, 100)}, ""},
 	{"not even of all logs while they are small",
-	 {.percent = 0, .bytes_max = 1000000, .room_bytes = UINT64_MAX},
+	 {.percent = 0, .bytes_max = 1000000, .free_bytes = UINT64_MAX},
 	 {{.bytes = 900, .retained = 900}, {.bytes = 900, .retained = 900}}, ""},
 	{"nor do they make lower logs pay", PERCENT(25),
 	 {LOG(900, 100), {.bytes = 1100, .live = 100, .retained = 1000}}, ""},
-	{"and they need room", {.percent = 25, .bytes_max = 1000, .room_bytes = 299},
+	{"and they need room", {.percent = 25, .bytes_max = 1000, .free_bytes = 299},
 	 {{.bytes = 1000, .live = 100, .dead = 700, .retained = 200}}, " too large: 1"},
 	{"a log with more to win than tombstones pays anyway", PERCENT(25),
 	 {LOG(900, 100), TOMBSTONES(100, 500, 400)}, "1+1"},
@@ -78,20 +78,20 @@ static const struct row rows[] = {
 	 {LOG(900, 0), {.bytes = 1000, .live = 100, .dead = 900, .active = true}}, "1+1"},
 	{"but does not go along", PERCENT(25),
 	 {LOG(100, 900), {.bytes = 101, .live = 100, .dead = 1, .active = true}}, "0+1"},
-	{"no room for one", {.percent = 25, .bytes_max = 1000, .room_bytes = 299},
+	{"no room for one", {.percent = 25, .bytes_max = 1000, .free_bytes = 299},
 	 {LOG(900, 0), LOG(300, 700), LOG(900, 0), LOG(299, 700)}, "3+1 too large: 1"},
-	{"no room for any", {.percent = 25, .bytes_max = 1000, .room_bytes = 10},
+	{"no room for any", {.percent = 25, .bytes_max = 1000, .free_bytes = 10},
 	 {LOG(300, 700), LOG(900, 0), LOG(299, 700)}, " too large: 2"},
 	{"tombstones above a log that cannot be cleaned stay",
-	 {.percent = 25, .bytes_max = 1000, .room_bytes = 200},
+	 {.percent = 25, .bytes_max = 1000, .free_bytes = 200},
 	 {LOG(300, 700), TOMBSTONES(100, 0, 900)}, " too large: 1"},
 	{"one that cannot be read stays, and so do tombstones above it", PERCENT(25),
 	 {LOG(100, 900), UNREADABLE(100, 900), LOG(100, 900), TOMBSTONES(900, 0, 900)},
 	 "0+1 2+1"},
 	{"also where all is small", {.percent = 25, .bytes_max = 1000000,
-				     .room_bytes = UINT64_MAX},
+				     .free_bytes = UINT64_MAX},
 	 {LOG(100, 900), UNREADABLE(100, 900), LOG(100, 900), LOG(100, 0)}, "0+1 2+2"},
-	{"room for each, not for both", {.percent = 25, .bytes_max = 1000, .room_bytes = 350},
+	{"room for each, not for both", {.percent = 25, .bytes_max = 1000, .free_bytes = 350},
 	 {LOG(300, 700), LOG(300, 700)}, "0+1 1+1"},
 };
 /* clang-format on */

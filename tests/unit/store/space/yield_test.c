@@ -97,7 +97,7 @@ TEST(deletes_on_a_nearly_full_volume_keep_their_history)
 }
 
 /* Writes one key until it has filled the store's capacity of VOLUME_BYTES twice. */
-static void expect_headroom_and_newest_history(void)
+static void expect_free_tenth_and_newest_history(void)
 {
 	struct volume_change versions[1500];
 
@@ -116,7 +116,7 @@ static void expect_headroom_and_newest_history(void)
 TEST(old_history_is_dropped_to_keep_a_tenth_of_the_volume_free)
 {
 	begin(VOLUME_BYTES);
-	expect_headroom_and_newest_history();
+	expect_free_tenth_and_newest_history();
 }
 
 TEST(history_on_a_shared_volume_leaves_a_tenth_of_the_usable_space_free)
@@ -126,7 +126,7 @@ TEST(history_on_a_shared_volume_leaves_a_tenth_of_the_usable_space_free)
 	volume.sim.volume_bytes *= 20;
 	volume_leave_free(&volume, VOLUME_BYTES);
 	volume_reopen(&volume);
-	expect_headroom_and_newest_history();
+	expect_free_tenth_and_newest_history();
 }
 
 TEST(disk_use_by_another_program_drops_no_history_while_writes_fit)
