@@ -165,4 +165,8 @@ bool ary_cluster_has_full_disk(const struct ary_cluster_state *state);
  * slow link still carries get up to TIMEOUT_MS. */
 void ary_cluster_transfer_leadership(struct ary_cluster *cluster, uint64_t timeout_ms);
 
+/* For a shutdown: after TIMEOUT_MS, reads and writes no longer wait for a leader or a quorum. They
+ * fail with NOT_LEADER, or with UNCERTAIN if the write may be stored. */
+void ary_cluster_set_deadline(struct ary_cluster *cluster, uint64_t timeout_ms);
+
 #endif

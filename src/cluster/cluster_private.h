@@ -182,6 +182,7 @@ struct ary_cluster {
 	struct ary_wait_group peer_requests; /* counts the threads that use the store for a peer */
 	_Atomic bool is_closed; /* shutdown has begun: no new peer request may use the store */
 	_Atomic bool is_broken; /* this node has failed and left Raft; no request may wait */
+	_Atomic uint64_t deadline_ms; /* see ary_cluster_set_deadline; 0: none */
 
 	struct ary_inbox inbox;
 	struct ary_forwards forwards;
@@ -261,6 +262,14 @@ void ary_cluster_leave(struct ary_cluster *cluster);
 /* For a shutdown: makes ary_cluster_enter return NULL from now on, and waits until no thread uses
  * the store for a peer any more. */
 void ary_cluster_close_gate(struct ary_cluster *cluster);
+
+/* Whether a request may wait for other nodes. False once this node has failed, or the deadline of
+ * its shutdown has passed. */
+bool ary_cluster_may_wait(const struct ary_cluster *cluster);
+
+/* Returns DUE_MS, or the deadline of the shutdown if that is between NOW_MS and DUE_MS. */
+uint64_t ary_cluster_clamp_due_ms(const struct ary_cluster *cluster, uint64_t now_ms,
+				  uint64_t due_ms);
 
 /* On a follower, waits until it has applied every write that was acknowledged before this call.
  * Gives up after `options.catch_up_ms`. */

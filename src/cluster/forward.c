@@ -159,7 +159,7 @@ static void retry(struct ary_forward *forward)
 		       forward->begun_ms + leader_timeout_ms(forwards) + REPLY_TIMEOUT_MS;
 	/* A failed node empties the queue once, under this lock, and gets no more ticks. */
 	ary_mutex_lock(&forwards->lock);
-	bool is_queued = !is_late && !atomic_load(&forwards->cluster->is_broken);
+	bool is_queued = !is_late && ary_cluster_may_wait(forwards->cluster);
 	if (is_queued)
 		TAILQ_INSERT_HEAD(&forwards->waiting, forward, link);
 	ary_mutex_unlock(&forwards->lock);
@@ -384,7 +384,7 @@ void ary_forwards_propose(struct ary_forwards *forwards, struct ary_write *write
 		submit_locally(forward);
 	else
 		pump(forwards);
-	if (atomic_load(&forwards->cluster->is_broken))
+	if (!ary_cluster_may_wait(forwards->cluster))
 		ary_forwards_tick(forwards, UINT64_MAX);
 }
 
@@ -587,6 +587,8 @@ bool ary_forwards_handle_result(struct ary_forwards *forwards, size_t peer,
 
 void ary_forwards_tick(struct ary_forwards *forwards, uint64_t now_ms)
 {
+	if (!ary_cluster_may_wait(forwards->cluster))
+		now_ms = UINT64_MAX;
 	fail_sent(forwards, SIZE_MAX, now_ms);
 	expire_waiting(forwards, now_ms);
 	/* Try again to send the waiting writes. A new leader refuses writes until it has committed

@@ -387,6 +387,7 @@ static uint64_t run_once(struct ary_cluster *cluster)
 	ary_clock_skew_tick(cluster, now);
 	uint64_t due = ary_min_u64(ary_raft_due_ms(cluster->raft), cluster->clocks.due_ms);
 	due = ary_min_u64(due, ary_cluster_announce(cluster, now));
+	due = ary_cluster_clamp_due_ms(cluster, now, due);
 	return due > now && !has_more ? due - now : 0;
 }
 
@@ -480,10 +481,11 @@ static enum ary_status await_group(struct ary_cluster *cluster, struct ary_error
 
 	while (status == ARY_OK && !is_deposed && ary_raft_group_state(raft) == ARY_GROUP_OPEN) {
 		uint64_t now = ary_cluster_now_ms(cluster);
-		uint64_t due = ary_raft_due_ms(raft);
+		uint64_t due = ary_cluster_clamp_due_ms(cluster, now, ary_raft_due_ms(raft));
 
-		if (now >=
-		    ary_max_u64(synced_ms, atomic_load(&cluster->uncommitted_ms)) + timeout_ms)
+		if (!ary_cluster_may_wait(cluster) ||
+		    now >= ary_max_u64(synced_ms, atomic_load(&cluster->uncommitted_ms)) +
+				    timeout_ms)
 			break;
 		/* On a slow link, a group takes so long that peers come and go meanwhile. */
 		if (now >= synced_ms + cluster->options.heartbeat_ms) {

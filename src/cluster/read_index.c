@@ -191,7 +191,7 @@ void ary_read_index_begin_batch(struct ary_read_index *reads, struct ary_read *b
 	start_round_locked(reads, &ready);
 	ary_mutex_unlock(&reads->lock);
 	finish(ready, ARY_OK);
-	if (atomic_load(&reads->cluster->is_broken))
+	if (!ary_cluster_may_wait(reads->cluster))
 		ary_read_index_tick(reads, UINT64_MAX);
 }
 
@@ -262,6 +262,8 @@ void ary_read_index_tick(struct ary_read_index *reads, uint64_t now_ms)
 	struct ary_read *ready = NULL;
 
 	ary_mutex_lock(&reads->lock);
+	if (!ary_cluster_may_wait(reads->cluster))
+		now_ms = UINT64_MAX;
 	take_expired(&reads->waiting, now_ms, timeout_ms, &expired);
 	take_expired(&reads->asked, now_ms, timeout_ms, &expired);
 	if (now_ms < reads->progress_ms + timeout_ms)

@@ -12,7 +12,10 @@
  * for the writes that a slow link still carries. Both waits end at --shutdown-timeout-ms.
  * Otherwise the leader does not wait for followers that are unreachable, already lagging or out
  * of disk space. A paused follower counts as unreachable once it has read nothing from a full
- * connection for 3 s. */
+ * connection for 3 s.
+ *
+ * Without a quorum, a request waits for several election timeouts, which may be minutes. The server
+ * cannot stop before each request has ended, so a shutdown sets a deadline for those waits. */
 #include <inttypes.h>
 
 #include "base/diag.h"
@@ -33,6 +36,35 @@ enum {
 	QUIET_RTTS = 4,
 	RETRANSMIT_MS = 250,
 };
+
+/* ---- The deadline ---- */
+
+void ary_cluster_set_deadline(struct ary_cluster *cluster, uint64_t timeout_ms)
+{
+	struct ary_store *store = ary_cluster_enter(cluster);
+
+	atomic_store(&cluster->deadline_ms, ary_cluster_now_ms(cluster) + timeout_ms);
+	if (store == NULL)
+		return;
+	ary_replicator_wake(store);
+	ary_cluster_leave(cluster);
+}
+
+bool ary_cluster_may_wait(const struct ary_cluster *cluster)
+{
+	uint64_t deadline_ms = atomic_load(&cluster->deadline_ms);
+
+	return !atomic_load(&cluster->is_broken) &&
+	       (deadline_ms == 0 || ary_cluster_now_ms(cluster) < deadline_ms);
+}
+
+uint64_t ary_cluster_clamp_due_ms(const struct ary_cluster *cluster, uint64_t now_ms,
+				  uint64_t due_ms)
+{
+	uint64_t deadline_ms = atomic_load(&cluster->deadline_ms);
+
+	return deadline_ms > now_ms ? ary_min_u64(due_ms, deadline_ms) : due_ms;
+}
 
 /* ---- The leader ---- */
 
@@ -229,6 +261,8 @@ void ary_cluster_catch_up(struct ary_cluster *cluster)
 
 	if (!is_following(cluster))
 		return;
+	/* A slow client may have used up the deadline of the clients' requests. */
+	atomic_store(&cluster->deadline_ms, end_ms);
 	last.read.context = &last;
 	ary_read_index_begin(&cluster->read_index, &last.read);
 	while (!is_done && is_following(cluster) && ary_monotonic_ms(cluster->options.env) < end_ms)

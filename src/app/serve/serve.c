@@ -377,9 +377,11 @@ static enum ary_exit stop_serving(struct serve *serve)
 	ary_server_quiesce(serve->server);
 	ary_server_await_quiet(serve->server, timeout_ms);
 	ary_server_await_bodies(serve->server, ary_less_u64(end_ms, ary_command_now_ms()));
-	if (serve->cluster != NULL)
+	if (serve->cluster != NULL) {
 		ary_cluster_transfer_leadership(serve->cluster,
 						ary_less_u64(end_ms, ary_command_now_ms()));
+		ary_cluster_set_deadline(serve->cluster, timeout_ms);
+	}
 	ary_replica_close_gate(serve->replica);
 	ary_cache_stop(serve->store);
 	/* Wait for all pending writes, even past the timeout: their requests need a result. */
