@@ -8,6 +8,7 @@
  * - Another sender has other segments, so the copy would mostly begin again. The receiver turns
  *   to another member only after its sender has failed for 5 seconds.
  * - `compact --full` at the leader does not wait, so the receiver may need a second copy.
+ * - If writes need the disk space of a segment that a merge has replaced, its copy fails.
  * - The receiver closes its store first, so it never holds two indexes. */
 #include <inttypes.h>
 #include <stdlib.h>
@@ -95,7 +96,7 @@ static enum ary_status verify_segments(struct sender *sender)
 {
 	struct ary_store *store = sender->store;
 	struct ary_error *err = sender->stream.err;
-	struct ary_log_cursor logs = {0};
+	struct ary_log_cursor logs = {.is_revocable = true};
 	uint64_t coming;
 	enum ary_status status =
 		ary_log_cursor_pin(store, 0, ARY_CURSOR_ALL_SEGMENTS, &logs, &coming, err);
@@ -148,7 +149,7 @@ static enum ary_status send_store(struct sender *sender)
 {
 	const struct copy_request *request = &sender->request;
 	struct ary_copy_stream *stream = &sender->stream;
-	struct ary_log_cursor logs = {0};
+	struct ary_log_cursor logs = {.is_revocable = true};
 	uint64_t coming;
 	enum ary_status status = keep_alive(sender);
 

@@ -15,11 +15,14 @@ enum { REPAIR_CHUNK_BYTES = 1024 * 1024 };
 
 struct ary_segment {
 	/* Constant after construction. */
+	struct ary_file pinned_file; /* first, so that it leads to the segment */
 	struct ary_file *file;
 	uint64_t number;
 	uint32_t slot;
 
 	atomic_uint refs;
+	atomic_uint pins; /* all references together count as one more */
+	atomic_bool is_revoked;
 	/* Written by the appending thread, read by any. */
 	_Atomic uint64_t bytes;
 	_Atomic uint64_t durable_bytes;
@@ -28,6 +31,52 @@ struct ary_segment {
 	bool uncertain;	     /* a failed fsync or truncation left the contents on disk unknown */
 };
 
+/* ---- The file of a pin ---- */
+
+static enum ary_status read_pinned(struct ary_file *file, bool may_block, uint64_t offset,
+				   struct ary_span out, size_t *read_out, struct ary_error *err)
+{
+	struct ary_segment *segment = ary_segment_try_ref((struct ary_segment *)file);
+
+	if (segment == NULL)
+		return ary_fail(err, ARY_BUSY,
+				"writes have needed the disk space that this read held; try again");
+	enum ary_status status = (may_block ? ary_file_read_at
+					    : ary_file_read_cached)(segment->file, offset, out.data,
+								    out.size, read_out, err);
+	ary_segment_unref(segment);
+	return status;
+}
+
+static enum ary_status pinned_read_at(struct ary_file *file, uint64_t offset, void *data,
+				      size_t size, size_t *read_out, struct ary_error *err)
+{
+	return read_pinned(file, true, offset, (struct ary_span){data, size}, read_out, err);
+}
+
+static enum ary_status pinned_read_cached(struct ary_file *file, uint64_t offset, void *data,
+					  size_t size, size_t *read_out, struct ary_error *err)
+{
+	return read_pinned(file, false, offset, (struct ary_span){data, size}, read_out, err);
+}
+
+static enum ary_status pinned_size(struct ary_file *file, uint64_t *out, struct ary_error *err)
+{
+	(void)err;
+	*out = ary_segment_bytes((struct ary_segment *)file);
+	return ARY_OK;
+}
+
+static const struct ary_env_ops pinned_ops = {
+	.file_size = pinned_size,
+	.file_read_at = pinned_read_at,
+	.file_read_cached = pinned_read_cached,
+};
+
+static struct ary_env pinned_env = {&pinned_ops};
+
+/* ---- Segments ---- */
+
 static void create(struct ary_file *file, uint64_t number, uint32_t slot, struct ary_segment **out)
 {
 	struct ary_segment *segment = ARY_NEW(struct ary_segment);
@@ -35,7 +84,9 @@ static void create(struct ary_file *file, uint64_t number, uint32_t slot, struct
 	segment->file = file;
 	segment->number = number;
 	segment->slot = slot;
+	segment->pinned_file.env = &pinned_env;
 	atomic_init(&segment->refs, 1);
+	atomic_init(&segment->pins, 1);
 	atomic_init(&segment->bytes, 0);
 	atomic_init(&segment->durable_bytes, 0);
 	*out = segment;
@@ -111,7 +162,48 @@ void ary_segment_unref(struct ary_segment *segment)
 		return;
 	/* Ignore a failed close: everything that was promised as durable is already synced. */
 	(void)ary_file_close(segment->file, NULL);
-	free(segment);
+	ary_segment_unpin(segment);
+}
+
+struct ary_segment *ary_segment_pin(struct ary_segment *segment)
+{
+	atomic_fetch_add_explicit(&segment->pins, 1, memory_order_relaxed);
+	return segment;
+}
+
+void ary_segment_unpin(struct ary_segment *segment)
+{
+	if (atomic_fetch_sub_explicit(&segment->pins, 1, memory_order_acq_rel) == 1)
+		free(segment);
+}
+
+bool ary_segment_is_pinned(const struct ary_segment *segment)
+{
+	return atomic_load(&segment->pins) > 1;
+}
+
+struct ary_segment *ary_segment_try_ref(struct ary_segment *segment)
+{
+	unsigned refs = atomic_load(&segment->is_revoked) ? 0 : atomic_load(&segment->refs);
+
+	while (refs > 0 && !atomic_compare_exchange_weak(&segment->refs, &refs, refs + 1))
+		continue;
+	return refs > 0 ? segment : NULL;
+}
+
+struct ary_file *ary_segment_pinned_file(struct ary_segment *segment)
+{
+	return &segment->pinned_file;
+}
+
+void ary_segment_revoke(struct ary_segment *segment)
+{
+	atomic_store(&segment->is_revoked, true);
+}
+
+bool ary_segment_is_revoked(const struct ary_segment *segment)
+{
+	return atomic_load(&segment->is_revoked);
 }
 
 bool ary_segment_has_other_refs(const struct ary_segment *segment)

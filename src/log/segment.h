@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /* A segment: one open file of the log, reference-counted. One thread appends to it, many read it,
- * and the last reference closes it.
+ * and the last reference closes it. A reader whose pace a client sets takes a *pin* instead: a weak
+ * reference, which the store can revoke if it needs the file's disk space.
  *
  * Threads: append, sync and repair belong to one thread at a time (the commit thread, or recovery
- * before it starts). read_line, ref and unref: any thread. */
+ * before it starts). read_line, references and pins: any thread. */
 #ifndef ARY_LOG_SEGMENT_H
 #define ARY_LOG_SEGMENT_H
 
@@ -50,6 +51,25 @@ void ary_segment_unref(struct ary_segment *segment);
 
 /* Whether SEGMENT has a reference besides that of the caller. */
 bool ary_segment_has_other_refs(const struct ary_segment *segment);
+
+/* Pins SEGMENT, of which the caller has a reference or a pin. A pin keeps SEGMENT valid, but only a
+ * reference keeps its file open. */
+struct ary_segment *ary_segment_pin(struct ary_segment *segment);
+void ary_segment_unpin(struct ary_segment *segment);
+/* For the holder of a reference. */
+bool ary_segment_is_pinned(const struct ary_segment *segment);
+
+/* Returns a reference for the holder of a pin; NULL if the pins are revoked, or the file is
+ * closed. */
+struct ary_segment *ary_segment_try_ref(struct ary_segment *segment);
+
+/* Returns the file of SEGMENT for the holder of a pin, borrowed. It can only be read. Once the pins
+ * are revoked, reads fail with BUSY. */
+struct ary_file *ary_segment_pinned_file(struct ary_segment *segment);
+
+/* Revokes all pins of SEGMENT. */
+void ary_segment_revoke(struct ary_segment *segment);
+bool ary_segment_is_revoked(const struct ary_segment *segment);
 
 uint64_t ary_segment_number(const struct ary_segment *segment);
 uint32_t ary_segment_slot(const struct ary_segment *segment);

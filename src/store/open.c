@@ -149,7 +149,7 @@ static void free_store(struct ary_store *store)
 	ary_cache_destroy(store->cache);
 	ary_compactor_destroy(store->compactor);
 	ary_archive_table_destroy(store->archive);
-	free(store->space);
+	ary_space_destroy(store->space);
 	ary_scrubber_destroy(store->scrubber);
 	ary_mutex_release(&store->fault_lock);
 	ary_mutex_release(&store->timelines.lock);

@@ -96,7 +96,7 @@ static enum ary_status compare_blocks(struct ary_copy_stream *stream,
 			return status;
 		if (segment == NULL || offset > *confirmed || offset + size > segment->bytes)
 			continue;
-		status = read_block(stream, ary_segment_file(segment->segment), offset, size);
+		status = read_block(stream, segment->file, offset, size);
 		if (status != ARY_OK)
 			return status;
 		ary_sha256((struct ary_bytes){stream->block, size}, ours);
@@ -148,7 +148,7 @@ static enum ary_status send_segment(struct ary_copy_stream *stream,
 	while (status == ARY_OK && offset < segment->bytes) {
 		size_t size = block_bytes(offset, segment->bytes);
 
-		status = read_block(stream, ary_segment_file(segment->segment), offset, size);
+		status = read_block(stream, segment->file, offset, size);
 		if (status == ARY_OK)
 			status = ary_link_send(stream->link, stream->block, size, stream->err);
 		offset += size;

@@ -7,6 +7,7 @@
 #include "store/archive/retention.h"
 #include "store/commit/commit.h"
 #include "store/space/admission.h"
+#include "store/space/retired.h"
 
 /* Added to the bytes that an error asks for, because file systems need some for themselves. */
 static const uint64_t MARGIN_BYTES = 1 << 20;
@@ -29,14 +30,16 @@ enum ary_status ary_claim_refuse(uint64_t lacking_bytes, struct ary_error *err)
 
 uint64_t ary_claim_bytes_max(struct ary_store *store)
 {
-	return ary_space_free_bytes(store, ARY_SPACE_FOR_MERGES) + ary_archive_count_bytes(store);
+	return ary_space_free_bytes(store, ARY_SPACE_FOR_MERGES) + ary_archive_count_bytes(store) +
+	       ary_retired_bytes(store);
 }
 
 /* Whether a reader holds an input of MERGE. The merge then frees nothing until that reader ends. */
 static bool is_being_read(const struct ary_merge *merge)
 {
 	for (size_t i = 0; i < merge->count; i++) {
-		if (ary_segment_has_other_refs(merge->inputs[i]->segment))
+		const struct ary_segment *segment = merge->inputs[i]->segment;
+		if (ary_segment_has_other_refs(segment) || ary_segment_is_pinned(segment))
 			return true;
 	}
 	return false;
@@ -70,6 +73,8 @@ static void decide(struct ary_store *store, struct ary_job *job)
 	uint64_t kept_bytes = claim->merge->kept_bytes;
 	uint64_t bytes = kept_bytes + (claim->archive->is_archiving ? claim->history_bytes : 0);
 	ary_space_take_precount(store);
+	if (claim->merge->is_urgent && ary_space_lacking_bytes(store) > 0)
+		ary_space_revoke_pins(store, ary_space_level(store));
 	if (bytes > ary_space_free_bytes(store, ARY_SPACE_FOR_MERGES))
 		ary_space_recount(store);
 	uint64_t free_bytes = ary_space_free_bytes(store, ARY_SPACE_FOR_MERGES);
@@ -78,7 +83,9 @@ static void decide(struct ary_store *store, struct ary_job *job)
 		claim->status = ary_claim_refuse(kept_bytes - bytes_max, claim->err);
 		return;
 	}
-	if (should_postpone(store, claim, bytes)) {
+	/* Pins that are left were not revoked, or a read of theirs is just ending. */
+	bytes_max -= ary_min_u64(bytes_max, ary_retired_bytes(store));
+	if (kept_bytes > bytes_max || should_postpone(store, claim, bytes)) {
 		claim->status = ARY_WOULD_BLOCK;
 		return;
 	}

@@ -13,8 +13,8 @@
 #include "store/archive/writer.h"
 #include "store/compaction/merge.h"
 
-/* Returns the most that a merge can claim, if the whole archive yields. Threads: the commit
- * thread's. */
+/* Returns the most that a merge can claim, if the whole archive and all readers yield. Threads: the
+ * commit thread's. */
 uint64_t ary_claim_bytes_max(struct ary_store *store);
 
 /* Claims the space for MERGE, which drops HISTORY_BYTES. Stops ARCHIVE if only the segment fits. After

@@ -18,6 +18,7 @@
 #include "store/multiread/mapping.h"
 #include "store/recovery/snapshot.h"
 #include "store/space/admission.h"
+#include "store/space/retired.h"
 
 /* The wall clock may jump, so the archive is checked for expired files at least this often. */
 static const uint64_t ARCHIVE_CHECK_MS = 3600000;
@@ -374,9 +375,9 @@ static bool await_wake(struct ary_store *store, uint64_t wait_ms)
 static bool wait_for_work(struct ary_store *store, bool *is_run_out)
 {
 	struct ary_compactor *compactor = store->compactor;
-	while (!ary_retired_is_empty(&compactor->retired) &&
-	       archive_wait_ms(store) > RETIRED_CHECK_MS && !await_wake(store, RETIRED_CHECK_MS))
-		ary_retired_close_unused(&compactor->retired);
+	while (ary_retired_close_unused(store) && archive_wait_ms(store) > RETIRED_CHECK_MS &&
+	       !await_wake(store, RETIRED_CHECK_MS))
+		continue;
 	(void)await_wake(store, archive_wait_ms(store));
 	ary_mutex_lock(&compactor->lock);
 	bool should_continue = !compactor->stopping;
@@ -456,7 +457,7 @@ static void run(void *context)
 	ary_pressure_guard_thread(ARY_CLAIM_JOB_MS);
 	(void)ary_key_index_builder_run(&builder, store, &compactor->pacer, has_other_work);
 	while (wait_for_work(store, &is_run)) {
-		ary_retired_close_unused(&compactor->retired);
+		(void)ary_retired_close_unused(store);
 		if (is_run)
 			run_compaction(store);
 		atomic_store(&store->snapshot_due, false);
@@ -470,7 +471,7 @@ static void run(void *context)
 		(void)ary_key_index_builder_run(&builder, store, &compactor->pacer, has_other_work);
 	}
 	ary_key_index_builder_release(&builder);
-	ary_retired_release(&compactor->retired);
+	ary_retired_release(store);
 	ary_store_compact_refuse(store);
 }
 

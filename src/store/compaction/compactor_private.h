@@ -4,7 +4,6 @@
 #define ARY_STORE_COMPACTION_COMPACTOR_PRIVATE_H
 
 #include "store/compaction/compactor.h"
-#include "store/compaction/retired.h"
 #include "store/core/rate_limit.h"
 
 /* The compaction thread, and the requests that wait for it. */
@@ -12,7 +11,6 @@ struct ary_compactor {
 	struct ary_thread thread;
 	struct ary_pacer pacer; /* limits the I/O rate; stopping the pacer cancels the compaction */
 	bool has_unreadable;	/* a merge could not read a segment. Compaction thread only. */
-	struct ary_retired retired;
 	/* High 32 bits: the number of the active segment. Low 32 bits: how many full blocks that
 	 * segment has, each of which needs a table in the history's key index. Commit thread
 	 * only. */

@@ -11,6 +11,7 @@
 #include "store/compaction/compactor_private.h"
 #include "store/core/visibility.h"
 #include "store/datadir/log_reader.h"
+#include "store/space/retired.h"
 
 /* After a merge, jobs on the commit thread point the index to the new locations. One job handles
  * this many records, or fewer with long keys. The commit thread does nothing else meanwhile. */
@@ -185,7 +186,7 @@ enum ary_status ary_install_merged(struct ary_store *store, const struct ary_mer
 	else
 		store->segments.broken = true;
 	for (size_t i = 0; i < count; i++)
-		ary_retired_add(&store->compactor->retired, merged[i]);
+		ary_retired_add(store, merged[i]);
 	atomic_store(&store->segments.replaced_bytes, 0);
 	free(merged);
 	return status;

@@ -17,6 +17,7 @@
 #include "store/compaction/omitted.h"
 #include "store/core/rate_limit.h"
 #include "store/datadir/log_reader.h"
+#include "store/space/retired.h"
 
 /* The state of a running merge. */
 struct work {
@@ -61,7 +62,7 @@ static enum ary_status output_failure(enum ary_status status)
 static enum ary_status append(struct work *work, struct ary_bytes lines, struct ary_error *err)
 {
 	uint64_t offset = ary_segment_bytes(work->output), bytes = lines.size;
-	ary_retired_close_unused(&work->store->compactor->retired);
+	(void)ary_retired_close_unused(work->store);
 	enum ary_status status = ary_segment_append(work->output, lines, err);
 	if (status == ARY_OK)
 		status = ary_file_write_back(ary_segment_file(work->output), offset, bytes, err);

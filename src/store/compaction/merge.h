@@ -24,8 +24,8 @@
  * below that seq must start over.
  *
  * Memory does not grow with the data: records are copied through one buffer. To point the index to
- * the new file, the merge reads that file again, in batches. Readers keep the old files open until
- * they have finished with them. Threads: the compaction thread's. */
+ * the new file, the merge reads that file again, in batches. Readers keep the old files open
+ * (store/space/retired.h). Threads: the compaction thread's. */
 #ifndef ARY_STORE_COMPACTION_MERGE_H
 #define ARY_STORE_COMPACTION_MERGE_H
 

@@ -31,6 +31,9 @@ enum { INPUT_DIVISOR = 2 };
 /* No write stalls for a gain below this fraction of `disk_reserve_bytes`, within these bounds. */
 enum { GAIN_DIVISOR = 8, GAIN_BYTES_MIN = 4 << 10, GAIN_BYTES_MAX = 1 << 20 };
 
+/* An urgent merge waits this long until no reader has a reference to its inputs. */
+enum { READERS_MS_MAX = 100 };
+
 struct run {
 	struct ary_store *store;
 	enum ary_compaction_effort effort;
@@ -82,8 +85,11 @@ static void list_segments(struct run *run)
 	for (size_t i = 0; i < run->count; i++) {
 		struct ary_segment_entry *entry = run->candidates[i] = table->ordered[i];
 		run->usage[i] = ary_picker_segment_of(entry, run->retain_ms);
+		if (entry->is_held && !ary_segment_has_other_refs(entry->segment))
+			entry->is_held = false;
 		/* A follower's last entries may be uncommitted. */
 		run->usage[i].unreadable =
+			(entry->is_held && run->effort != ARY_EFFORT_FULL) ||
 			(run->skips_unreadable && entry->was_unreadable) ||
 			(run->store->is_follower && run->usage[i].active &&
 			 run->usage[i].bytes < ary_segment_bytes(entry->segment));
@@ -227,6 +233,23 @@ static bool is_local_failure(const struct run *run, enum ary_status status)
 	       (status == ARY_NO_SPACE || status == ARY_CORRUPT || status == ARY_IO);
 }
 
+/* Whether a reader keeps an input of MERGE open, which would then take space and free none. Later
+ * picks leave that input out, until the reader has ended. */
+static bool stays_held(const struct ary_merge *merge)
+{
+	unsigned waited_ms = 0;
+	for (size_t i = 0; i < merge->count; i++) {
+		while (ary_segment_has_other_refs(merge->inputs[i]->segment)) {
+			if (waited_ms++ == READERS_MS_MAX) {
+				merge->inputs[i]->is_held = true;
+				return true;
+			}
+			ary_thread_sleep(1);
+		}
+	}
+	return false;
+}
+
 /* As ary_merge_run. Adds the result to the outcome of RUN. */
 static enum ary_status run_merge(struct run *run, const struct ary_merge *merge,
 				 struct ary_segment_entry **unreadable_out, struct ary_error *err)
@@ -234,7 +257,10 @@ static enum ary_status run_merge(struct run *run, const struct ary_merge *merge,
 	struct ary_compactor *compactor = run->store->compactor;
 	uint64_t scanned_bytes = atomic_load(&compactor->scanned_bytes);
 	uint64_t written_bytes = atomic_load(&compactor->written_bytes);
-	enum ary_status status = ary_merge_run(run->store, merge, unreadable_out, err);
+	enum ary_status status = run->is_urgent && run->effort != ARY_EFFORT_FULL &&
+						 stays_held(merge)
+					 ? ARY_WOULD_BLOCK
+					 : ary_merge_run(run->store, merge, unreadable_out, err);
 	if (status == ARY_WOULD_BLOCK)
 		run->outcome->postponed_segments += merge->count;
 	else

@@ -24,18 +24,34 @@ static size_t find_locked(const struct ary_segment_table *table, uint64_t seq)
 	return 0;
 }
 
-/* Takes a reference to segment I, and describes it in OUT. The segment is clean if it has no dead
+/* Makes CURSOR hold the segment of PINNED. */
+static void hold(const struct ary_log_cursor *cursor, struct ary_pinned_segment *pinned)
+{
+	struct ary_segment *segment = pinned->segment;
+	pinned->file = cursor->is_revocable ? ary_segment_pinned_file(ary_segment_pin(segment))
+					    : ary_segment_file(ary_segment_ref(segment));
+}
+
+static void release(const struct ary_log_cursor *cursor, size_t i)
+{
+	if (cursor->is_revocable)
+		ary_segment_unpin(cursor->segments[i].segment);
+	else
+		ary_segment_unref(cursor->segments[i].segment);
+}
+
+/* Describes segment I in OUT. The segment is clean if it has no dead
  * bytes, that is, no superseded Sets or parts. Its byte counters show this safely: a Set counts as
  * live before it enters the index, and as dead before the write that replaces it becomes visible.
  * While a merge relocates records, the counters are unreliable, so no segment counts as clean. */
-static void pin_locked(const struct ary_segment_table *table, size_t i,
-		       enum ary_log_cursor_extent extent, struct ary_pinned_segment *out)
+static void describe_locked(const struct ary_segment_table *table, size_t i,
+			    enum ary_log_cursor_extent extent, struct ary_pinned_segment *out)
 {
 	const struct ary_segment_entry *entry = table->ordered[i];
 	bool is_last = i + 1 == table->count;
 	uint64_t next = is_last ? 0 : atomic_load(&table->ordered[i + 1]->seq_first);
 	*out = (struct ary_pinned_segment){
-		.segment = ary_segment_ref(entry->segment),
+		.segment = entry->segment,
 		.bytes = extent == ARY_CURSOR_WITH_UNCOMMITTED ? ary_segment_bytes(entry->segment)
 							       : atomic_load(&entry->bytes),
 		.seq_first = atomic_load(&entry->seq_first),
@@ -54,8 +70,7 @@ enum ary_status ary_pinned_segment_verify(const struct ary_pinned_segment *pinne
 	if (pinned->bytes == 0)
 		return ARY_OK;
 	ary_filename_segment(ary_segment_number(pinned->segment), name);
-	enum ary_status status = ary_scan(ary_segment_file(pinned->segment), name, all, visit,
-					  context, &report, err);
+	enum ary_status status = ary_scan(pinned->file, name, all, visit, context, &report, err);
 	return status == ARY_OK && report.torn
 		       ? ary_fail(err, ARY_CORRUPT, "%s: damaged at offset %" PRIu64, name,
 				  report.end)
@@ -90,8 +105,10 @@ enum ary_status ary_log_cursor_pin(struct ary_store *store, uint64_t seq,
 		size_t count = table->count - first;
 		if (extent == ARY_CURSOR_FIRST_SEGMENT && count > 1)
 			count = 1;
-		for (size_t i = 0; count <= cursor->capacity && i < count; i++)
-			pin_locked(table, first + i, extent, &cursor->segments[i]);
+		for (size_t i = 0; count <= cursor->capacity && i < count; i++) {
+			describe_locked(table, first + i, extent, &cursor->segments[i]);
+			hold(cursor, &cursor->segments[i]);
+		}
 		ary_rwlock_unlock(&table->lock);
 		if (count <= cursor->capacity) {
 			cursor->count = count;
@@ -116,6 +133,9 @@ enum ary_status ary_log_cursor_pin_span(struct ary_store *store, const struct ar
 		.seq_end = span->seq_end,
 	};
 	cursor->count = cursor->segments[0].segment != NULL;
+	if (cursor->count > 0)
+		hold(cursor, &cursor->segments[0]);
+	ary_segment_unref(cursor->segments[0].segment);
 	cursor->current = 0;
 	cursor->seq_end = span->seq_end;
 	if (!cursor->has_position)
@@ -150,8 +170,8 @@ static enum ary_status open_segment(struct ary_log_cursor *cursor, uint64_t seq,
 	uint32_t slot = ary_segment_slot(pinned->segment);
 	enum ary_status status = ARY_OK;
 	ary_filename_segment(ary_segment_number(pinned->segment), cursor->name);
-	const struct ary_line_file file = {ary_segment_file(pinned->segment), cursor->name,
-					   pinned->bytes, cursor->is_cached_only};
+	const struct ary_line_file file = {pinned->file, cursor->name, pinned->bytes,
+					   cursor->is_cached_only};
 	if (!cursor->has_position || cursor->position_slot != slot) {
 		cursor->has_position = false;
 		cursor->position_offset = 0;
@@ -205,7 +225,7 @@ enum ary_status ary_log_cursor_next(struct ary_log_cursor *cursor, uint64_t seq,
 			status = ary_line_reader_next(&cursor->lines, &line, err);
 		if (status == ARY_OK && line.kind == ARY_LINE_NONE) {
 			close_segment(cursor);
-			ary_segment_unref(cursor->segments[cursor->current++].segment);
+			release(cursor, cursor->current++);
 			continue;
 		}
 		if (status == ARY_OK)
@@ -250,7 +270,7 @@ void ary_log_cursor_release(struct ary_log_cursor *cursor)
 {
 	ary_log_cursor_free_buffers(cursor);
 	for (size_t i = cursor->current; i < cursor->count; i++)
-		ary_segment_unref(cursor->segments[i].segment);
+		release(cursor, i);
 	free(cursor->segments);
 	cursor->segments = NULL;
 	cursor->count = 0;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* A cursor that reads the lines of the log in seq order. It pins the segments that it reads: a
- * compaction may replace a pinned segment, but its file and its lines stay readable.
+ * compaction may replace a pinned segment, but its file and its lines stay readable. If the cursor
+ * `is_revocable`, that ends when writes need the disk space, and reads then fail with BUSY.
  *
  * Threads: one at a time for each cursor, as for a change feed (store/feed/feed.h). */
 #ifndef ARY_STORE_CORE_LOG_CURSOR_H
@@ -21,7 +22,8 @@ struct ary_segment;
 struct ary_store;
 
 struct ary_pinned_segment {
-	struct ary_segment *segment; /* holds one reference */
+	struct ary_segment *segment; /* holds one reference, or a pin if the cursor is revocable */
+	struct ary_file *file;	     /* of `segment`; borrowed */
 	uint64_t bytes;	    /* size of the segment's lines when the cursor took its reference */
 	uint64_t seq_first; /* seq of the segment's first line */
 	uint64_t seq_end;   /* no seq in the segment is higher; last segment: UINT64_MAX */
@@ -37,6 +39,7 @@ struct ary_log_cursor {
 	uint64_t seq_end;    /* `seq_end` of the last pinned segment */
 	bool is_reading;     /* `lines` is open */
 	bool is_cached_only; /* read only from the page cache; the cursor's user sets this */
+	bool is_revocable;   /* set by a user whose pace a client sets, before the first pin */
 	struct ary_line_reader lines;
 	char name[ARY_FILENAME_BYTES]; /* file name of the current segment */
 	struct ary_buf scratch;

@@ -41,6 +41,8 @@ struct ary_segment_entry {
 	/* The hint file SNAPSHOT has the keys of this segment, so opening the store need not read
 	 * the segment. */
 	bool in_snapshot;
+	/* An urgent merge has waited in vain for a reference that cannot be revoked. */
+	_Atomic bool is_held;
 	bool was_unreadable;	    /* for a merge; set by the compaction thread */
 	_Atomic uint64_t seq_first; /* the seq of the segment's first record; 0 while it has none */
 	/* For a merged segment: the lowest number among the segments that it replaces. For any

@@ -27,6 +27,7 @@ struct ary_feed *ary_feed_open(struct ary_store *store, uint64_t after, struct a
 	feed->takeover_seq = after;
 	feed->has_emitted = after > 0;
 	feed->with_parts = with_parts;
+	feed->cursor.is_revocable = true;
 	return feed;
 }
 
@@ -256,7 +257,8 @@ static enum ary_status step(struct ary_feed *feed, struct ary_feed_item *out, si
 	return read_line(feed, out, bytes, err);
 }
 
-/* Cleans up after a failed read, so that the next call retries. Returns STATUS. */
+/* Cleans up after a failed read, so that the next call retries. Returns STATUS, but OK if the pins
+ * were revoked: FEED then goes on in the merged segments. */
 static enum ary_status fail_read(struct ary_feed *feed, enum ary_status status,
 				 const struct ary_error *err)
 {
@@ -264,7 +266,7 @@ static enum ary_status fail_read(struct ary_feed *feed, enum ary_status status,
 	feed->cursor.has_position = false;
 	if (status == ARY_CORRUPT)
 		ary_replicator_report_damage(feed->store, err);
-	return status;
+	return status == ARY_BUSY ? ARY_OK : status;
 }
 
 static enum ary_status next(struct ary_feed *feed, struct ary_feed_item *out, struct ary_error *err)
@@ -280,6 +282,8 @@ static enum ary_status next(struct ary_feed *feed, struct ary_feed_item *out, st
 		*out = item;
 		return ARY_OK;
 	}
+	if (status == ARY_BUSY)
+		*out = (struct ary_feed_item){.kind = ARY_FEED_PAUSE};
 	if (status != ARY_WOULD_BLOCK)
 		return fail_read(feed, status, err);
 	feed->plan.is_cold = true;

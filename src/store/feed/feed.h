@@ -19,7 +19,8 @@
  *    gets no tombstones, and from a Raft follower no expired values.
  * 2. Then the segments up to the current seq are pinned, so that no compaction can remove them, and
  *    all their changes are emitted. MARK follows, however fast clients write. After
- *    ary_feed_suspend, the feed chooses a later seq for that MARK.
+ *    ary_feed_suspend, or if writes need the space of those segments, the feed chooses a later seq
+ *    for that MARK.
  * 3. RESET comes as soon as a tombstone that is still needed is purged.
  * 4. Sets of keys that a migration hides (ary_placements_is_hidden) are skipped. When this shard
  *    takes such keys over, each consumer that has skipped some of them gets RESET.

@@ -11,7 +11,7 @@
 
 struct pinned_part {
 	struct ary_location location;
-	struct ary_segment *segment; /* holds one reference */
+	struct ary_segment *segment; /* holds one pin, or a reference once the value is taken */
 };
 
 struct ary_pinned_value {
@@ -33,8 +33,25 @@ static struct ary_pinned_value *pin_value(struct ary_upload *upload, uint64_t se
 		struct pinned_part *part = &value->parts[value->count];
 		if (!ary_parts_open(upload, value->count, &part->location, &part->segment))
 			break;
+		ary_segment_unref(ary_segment_pin(part->segment));
 	}
 	return value;
+}
+
+/* Turns the pins of VALUE into references, because a value cannot be given up halfway. If a pin is
+ * revoked, frees VALUE and returns false. */
+static bool hold_value(struct ary_pinned_value *value)
+{
+	uint64_t held = 0;
+	while (held < value->count && ary_segment_try_ref(value->parts[held].segment) != NULL)
+		held++;
+	for (uint64_t i = 0; i < value->count; i++)
+		ary_segment_unpin(value->parts[i].segment);
+	if (held == value->count)
+		return true;
+	value->count = held;
+	ary_pinned_value_destroy(value);
+	return false;
 }
 
 bool ary_pinned_value_open(const struct ary_pinned_value *value, uint64_t number,
@@ -106,6 +123,8 @@ bool ary_part_pins_take(struct ary_part_pins *pins, uint64_t seq, struct ary_pin
 		LIST_REMOVE(value, link);
 	bool is_known = value != NULL || !pins->has_failed;
 	ary_mutex_unlock(&pins->parts->pins_lock);
+	if (value != NULL)
+		is_known = hold_value(value);
 	if (is_known)
 		*out = value;
 	return is_known;
@@ -122,7 +141,9 @@ void ary_part_pins_stop(struct ary_part_pins *pins)
 	for (struct ary_pinned_value *value = LIST_FIRST(&pins->values); value != NULL;
 	     value = next) {
 		next = LIST_NEXT(value, link);
-		ary_pinned_value_destroy(value);
+		for (uint64_t i = 0; i < value->count; i++)
+			ary_segment_unpin(value->parts[i].segment);
+		free(value);
 	}
 	*pins = (struct ary_part_pins){.parts = NULL};
 }

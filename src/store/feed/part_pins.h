@@ -39,7 +39,7 @@ void ary_part_pins_narrow(struct ary_part_pins *pins, uint64_t after_seq, uint64
 
 /* Looks up the Set with SEQ, which is no longer its key's value. *OUT gets the owned value, or NULL
  * if the value was replaced before the start of PINS. False: that is unknown, because PINS is not
- * started or memory ran out. */
+ * started, memory ran out, or writes have needed the disk space. */
 ARY_MUST_CHECK bool ary_part_pins_take(struct ary_part_pins *pins, uint64_t seq,
 				       struct ary_pinned_value **out);
 

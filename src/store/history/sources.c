@@ -35,7 +35,7 @@ static void add_segments(struct ary_history_files *files)
 			continue;
 		files->count++;
 		ary_filename_segment(ary_segment_number(pinned->segment), file->name);
-		file->lines = (struct ary_line_file){.file = ary_segment_file(pinned->segment),
+		file->lines = (struct ary_line_file){.file = pinned->file,
 						     .name = file->name,
 						     .end = pinned->bytes};
 		file->slot = ary_segment_slot(pinned->segment);
@@ -86,6 +86,7 @@ enum ary_status ary_history_files_open(struct ary_store *store, const atomic_boo
 	files->store = store;
 	atomic_init(&files->refs, 1);
 	files->stopped = stopped;
+	files->cursor.is_revocable = true;
 	enum ary_status status = take_files(store, files, err);
 	if (status == ARY_OK)
 		*out = files;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The files that a history reader holds (segments and archive files), and access to their lines. A
- * compaction may replace the segments, but their lines stay readable.
+ * compaction may replace the segments, but their lines stay readable until writes need the disk
+ * space. Reads then fail with BUSY.
  *
  * There may be thousands of archive files, so each is open only while it is read. A file that is
  * gone by then counts as empty, and the history horizon `archive.since` rises. So callers must

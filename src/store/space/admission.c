@@ -5,6 +5,7 @@
 
 #include "base/diag.h"
 #include "base/number.h"
+#include "store/space/retired.h"
 #include "store/space/space_private.h"
 
 /* A stalled group tries again when a merge ends, or after this time. */
@@ -46,11 +47,15 @@ static bool refuses(const struct ary_store *store, enum ary_space_level level)
 	return level == ARY_SPACE_FULL || (level == ARY_SPACE_STALLED && is_overdue(store));
 }
 
-static struct ary_space_reclaimable count(struct ary_store *store, uint64_t at_once_bytes,
-					  uint64_t free_bytes)
+/* Adds to RECLAIMABLE, which has the sizes of files, what merges free if they have FREE_BYTES. */
+static struct ary_space_reclaimable add_merges(struct ary_store *store,
+					       struct ary_space_reclaimable reclaimable,
+					       uint64_t free_bytes)
 {
-	uint64_t bytes = store->callbacks.count_reclaimable(store, free_bytes + at_once_bytes);
-	return (struct ary_space_reclaimable){at_once_bytes, store->space->gain_bytes + bytes};
+	free_bytes += reclaimable.at_once_bytes + reclaimable.merge_bytes;
+	reclaimable.merge_bytes += store->space->gain_bytes +
+				   store->callbacks.count_reclaimable(store, free_bytes);
+	return reclaimable;
 }
 
 /* Returns the level for a write that needs WANTED_BYTES to be free, whatever was refused before. */
@@ -59,10 +64,11 @@ static enum ary_space_level judge(struct ary_store *store, uint64_t wanted_bytes
 	struct ary_space *space = store->space;
 	if (lack_of(store, wanted_bytes) > 0 && space->reclaimable.merge_bytes == UINT64_MAX) {
 		/* This order misses no file that is being removed. */
-		uint64_t archive_bytes = store->callbacks.count_archive(store);
+		const struct ary_space_reclaimable files = {store->callbacks.count_archive(store),
+							    ary_retired_bytes(store)};
 		ary_space_measure(store);
-		space->reclaimable = count(store, archive_bytes,
-					   ary_space_free_bytes(store, ARY_SPACE_FOR_MERGES));
+		space->reclaimable =
+			add_merges(store, files, ary_space_free_bytes(store, ARY_SPACE_FOR_MERGES));
 	}
 	uint64_t lacking_bytes = lack_of(store, wanted_bytes);
 	return ary_space_level_of(lacking_bytes, space->reclaimable, ARY_SPACE_AMPLE, 0);
@@ -74,9 +80,9 @@ static enum ary_space_level ask(struct ary_store *store, uint64_t wanted_bytes, 
 				uint64_t refused_ms)
 {
 	struct ary_space_reclaimable reclaimable = {store->archived_bytes + store->key_index_bytes,
-						    0};
+						    ary_retired_bytes(store)};
 	if (wanted_bytes > free_bytes)
-		reclaimable = count(store, reclaimable.at_once_bytes, free_bytes);
+		reclaimable = add_merges(store, reclaimable, free_bytes);
 	enum ary_space_level level = ary_space_level_of(ary_less_u64(wanted_bytes, free_bytes),
 							reclaimable, store->space->level,
 							refused_ms);
@@ -131,6 +137,14 @@ static bool yield_archive(struct ary_store *store, uint64_t bytes)
 	return true;
 }
 
+void ary_space_revoke_pins(struct ary_store *store, enum ary_space_level level)
+{
+	if (ary_retired_bytes(store) == 0 || !ary_space_yields(level, ARY_SPACE_PINNED_LOG, true))
+		return;
+	ary_retired_revoke(store);
+	ary_space_recount(store);
+}
+
 static enum ary_status stall(struct ary_store *store, struct ary_error *err)
 {
 	struct ary_space *space = store->space;
@@ -167,6 +181,8 @@ static enum ary_status admit(struct ary_store *store, uint64_t bytes, uint64_t r
 	struct ary_space *space = store->space;
 	uint64_t merge_bytes = ary_space_reserve(store, ARY_SPACE_FOR_DELETES, bytes);
 	uint64_t wanted_bytes = bytes + ary_max_u64(reserve_bytes, merge_bytes);
+	if (judge(store, wanted_bytes) == ARY_SPACE_STALLED)
+		ary_space_revoke_pins(store, ARY_SPACE_STALLED);
 	if (judge(store, wanted_bytes) == ARY_SPACE_STALLED) {
 		space->wanted_bytes = wanted_bytes;
 		set_level(space, ARY_SPACE_STALLED);

@@ -3,7 +3,8 @@
  *
  * TIGHT    The oldest archive files are removed. But the write waits instead while a compaction
  *          frees the space at no cost of history.
- * STALLED  The write waits until merges have freed the space.
+ * STALLED  The write waits until merges have freed the space. Slow readers that would keep
+ *          that space are cut off.
  * FULL     A value is refused, and no history is dropped. Deletes, the steps of a migration and a
  *          follower's entries use the reserve.
  *
@@ -41,6 +42,9 @@ bool ary_space_admit_entries(struct ary_store *store, uint64_t bytes);
 /* Call this when the system has refused an append for lack of space. Returns whether something has
  * yielded, so that another attempt may succeed. MAY_USE_RESERVE: for a delete or a Seal. */
 bool ary_space_reclaim_after_failure(struct ary_store *store, bool may_use_reserve);
+
+/* Call this when writes at LEVEL need the space that slow readers hold (retired.h). */
+void ary_space_revoke_pins(struct ary_store *store, enum ary_space_level level);
 
 /* Returns how many bytes merges must free for stalled or refused writes. 0: none. */
 uint64_t ary_space_lacking_bytes(struct ary_store *store);

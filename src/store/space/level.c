@@ -5,11 +5,11 @@ enum yield { KEPT, IF_NEEDED, AT_ONCE };
 
 /* clang-format off */
 static const enum yield yields[][ARY_SPACE_EXTRAS] = {
-	/*                     key indexes  tombstones  spared log  history */
-	[ARY_SPACE_AMPLE]   = {KEPT,        KEPT,       KEPT,       KEPT},
-	[ARY_SPACE_TIGHT]   = {IF_NEEDED,   IF_NEEDED,  KEPT,       IF_NEEDED},
-	[ARY_SPACE_STALLED] = {IF_NEEDED,   IF_NEEDED,  IF_NEEDED,  IF_NEEDED},
-	[ARY_SPACE_FULL]    = {AT_ONCE,     AT_ONCE,    AT_ONCE,    IF_NEEDED},
+	/*                     key indexes  tombstones  spared log  pinned log  history */
+	[ARY_SPACE_AMPLE]   = {KEPT,        KEPT,       KEPT,       KEPT,       KEPT},
+	[ARY_SPACE_TIGHT]   = {IF_NEEDED,   IF_NEEDED,  KEPT,       KEPT,       IF_NEEDED},
+	[ARY_SPACE_STALLED] = {IF_NEEDED,   IF_NEEDED,  IF_NEEDED,  IF_NEEDED,  IF_NEEDED},
+	[ARY_SPACE_FULL]    = {AT_ONCE,     AT_ONCE,    AT_ONCE,    IF_NEEDED,  IF_NEEDED},
 };
 /* clang-format on */
 

@@ -33,6 +33,7 @@ enum ary_space_extra {
 	ARY_SPACE_KEY_INDEXES,
 	ARY_SPACE_TOMBSTONES, /* that are retained for watchers */
 	ARY_SPACE_SPARED_LOG, /* for the nodes that lag */
+	ARY_SPACE_PINNED_LOG, /* replaced segments that slow readers hold (retired.h) */
 	ARY_SPACE_HISTORY,
 	ARY_SPACE_EXTRAS,
 };

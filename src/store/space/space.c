@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include "store/space/space.h"
 
+#include <stdlib.h>
+
 #include "base/alloc.h"
 #include "base/number.h"
 #include "store/space/space_private.h"
@@ -29,7 +31,14 @@ struct ary_space *ary_space_create(void)
 {
 	struct ary_space *space = ARY_NEW(struct ary_space);
 	space->capacity_bytes = UNKNOWN_BYTES;
+	ary_mutex_init(&space->retired_lock);
 	return space;
+}
+
+void ary_space_destroy(struct ary_space *space)
+{
+	ary_mutex_release(&space->retired_lock);
+	free(space);
 }
 
 enum ary_space_level ary_space_level(const struct ary_store *store)
@@ -42,7 +51,7 @@ enum ary_space_level ary_space_level(const struct ary_store *store)
 static uint64_t capacity_at(const struct ary_store *store, uint64_t free_bytes)
 {
 	return ary_min_u64(free_bytes, UNKNOWN_BYTES) + atomic_load(&store->segments.bytes) +
-	       atomic_load(&store->archived_bytes);
+	       atomic_load(&store->archived_bytes) + store->space->retired_bytes;
 }
 
 uint64_t ary_space_capacity_bytes(const struct ary_store *store)

@@ -23,8 +23,9 @@ enum ary_space_user {
 	ARY_SPACE_FOR_MERGES, /* they leave a little for Seals, and for the file system itself */
 };
 
-/* Returns owned; the caller frees it with free(). */
+/* Returns owned. */
 struct ary_space *ary_space_create(void);
+void ary_space_destroy(struct ary_space *space);
 
 /* Call this when the segments are known. */
 void ary_space_open(struct ary_store *store);

@@ -42,6 +42,11 @@ struct ary_space {
 	uint64_t trial_bytes;
 	uint64_t trial_end_bytes;
 
+	/* ---- retired.c ---- */
+	struct ary_mutex retired_lock;
+	struct ary_buf retired; /* under the lock: struct ary_segment *, with one reference each */
+	_Atomic uint64_t retired_bytes;
+
 	/* ---- history_reserve.c ---- */
 	_Atomic uint64_t debt_bytes;
 	_Atomic uint64_t due_reserve_bytes; /* 0: the debt is not due */

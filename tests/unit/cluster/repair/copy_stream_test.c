@@ -39,6 +39,7 @@ static void pin(size_t number, size_t bytes)
 	sim_disk_put(&source.disk, names[number], (struct ary_bytes){content, bytes + 9});
 	assert_int_equal(ary_dir_open(&source.env, "store/logs", false, &dir, NULL), ARY_OK);
 	assert_int_equal(ary_segment_open(dir, number, 0, &segments[number].segment, NULL), ARY_OK);
+	segments[number].file = ary_segment_file(segments[number].segment);
 	segments[number].bytes = bytes;
 	ary_dir_close(dir);
 }

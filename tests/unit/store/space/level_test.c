@@ -48,11 +48,11 @@ TEST(each_level_lets_exactly_these_yield)
 {
 	/* clang-format off */
 	static const char *const table[][ARY_SPACE_EXTRAS] = {
-		/* key indexes, tombstones, spared log, history */
-		[ARY_SPACE_AMPLE] =   {"kept",      "kept",      "kept",      "kept"},
-		[ARY_SPACE_TIGHT] =   {"if needed", "if needed", "kept",      "if needed"},
-		[ARY_SPACE_STALLED] = {"if needed", "if needed", "if needed", "if needed"},
-		[ARY_SPACE_FULL] =    {"at once",   "at once",   "at once",   "if needed"},
+		/* key indexes, tombstones, spared log, pinned log, history */
+		{"kept",      "kept",      "kept",      "kept",      "kept"},      /* ample */
+		{"if needed", "if needed", "kept",      "kept",      "if needed"}, /* tight */
+		{"if needed", "if needed", "if needed", "if needed", "if needed"}, /* stalled */
+		{"at once",   "at once",   "at once",   "if needed", "if needed"}, /* full */
 	};
 	/* clang-format on */
 
