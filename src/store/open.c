@@ -53,6 +53,7 @@ void ary_store_options_default(struct ary_store_options *out)
 		.disk_reserve_bytes = UINT64_C(8) << 20,
 		.stall_ms = 10000,
 		.rotate_bytes = UINT64_C(1) << 30,
+		.segment_bytes_min = UINT64_C(1) << 20,
 		.compact_stale_bytes = UINT64_C(256) << 20,
 		.compact_percent = 25,
 		.tombstone_ms = UINT64_C(86400000),
@@ -212,12 +213,13 @@ static enum ary_status open_store(const struct ary_store_options *options, bool 
 	store->recovery_ms = (ary_monotonic_ns(options->env) - start_ns) / 1000000;
 	if (status == ARY_OK) {
 		ary_key_memory_update(store);
-		ary_space_open(store);
 		ary_scrub_start(store);
 		status = ary_compactor_start(store, err);
 	}
-	if (status == ARY_OK)
+	if (status == ARY_OK) {
+		ary_space_open(store);
 		status = ary_watchdog_start(store, err);
+	}
 	/* Starting the commit thread must be the last step that can fail in a cluster: once it
 	 * runs, other nodes may use the store. */
 	if (status == ARY_OK)

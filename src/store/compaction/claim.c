@@ -10,7 +10,7 @@
 #include "store/space/retired.h"
 
 /* Added to the bytes that an error asks for, because file systems need some for themselves. */
-static const uint64_t MARGIN_BYTES = 1 << 20;
+enum { MARGIN_BYTES = 1 << 20, MARGIN_DIVISOR = 32 };
 
 struct claim {
 	const struct ary_merge *merge;
@@ -20,12 +20,14 @@ struct claim {
 	struct ary_error *err;
 };
 
-enum ary_status ary_claim_refuse(uint64_t lacking_bytes, struct ary_error *err)
+enum ary_status ary_claim_refuse(uint64_t lacking_bytes, uint64_t history_bytes,
+				 struct ary_error *err)
 {
 	return ary_fail(err, ARY_NO_SPACE,
 			"the disk has no room to compact a segment; free %" PRIu64
 			" more bytes, or delete more keys, and compact again",
-			lacking_bytes + MARGIN_BYTES);
+			lacking_bytes + ary_max_u64(history_bytes + history_bytes / MARGIN_DIVISOR,
+						    MARGIN_BYTES));
 }
 
 uint64_t ary_claim_bytes_max(struct ary_store *store)
@@ -45,18 +47,15 @@ static bool is_being_read(const struct ary_merge *merge)
 	return false;
 }
 
-/* An oversized segment cannot wait until writes need its space, because by then its merge would
- * have no room. */
+/* Whether writes lack the space that the merges of this run free. */
 static bool is_needed(struct ary_store *store, const struct claim *claim)
 {
-	return ary_space_yields(ary_space_level(store), ARY_SPACE_HISTORY,
-				claim->merge->is_urgent && ary_space_lacking_bytes(store) > 0) ||
-	       ary_space_is_oversized(store, claim->merge->kept_bytes);
+	return claim->merge->is_urgent && ary_space_lacking_bytes(store) > 0;
 }
 
 static bool should_postpone(struct ary_store *store, const struct claim *claim, uint64_t bytes)
 {
-	if (is_needed(store, claim))
+	if (ary_space_yields(ary_space_level(store), ARY_SPACE_HISTORY, is_needed(store, claim)))
 		return false;
 	bool frees_little = claim->archive->is_archiving &&
 			    claim->history_bytes > claim->merge->stale_bytes / 2;
@@ -73,14 +72,15 @@ static void decide(struct ary_store *store, struct ary_job *job)
 	uint64_t kept_bytes = claim->merge->kept_bytes;
 	uint64_t bytes = kept_bytes + (claim->archive->is_archiving ? claim->history_bytes : 0);
 	ary_space_take_precount(store);
-	if (claim->merge->is_urgent && ary_space_lacking_bytes(store) > 0)
+	if (is_needed(store, claim))
 		ary_space_revoke_pins(store, ary_space_level(store));
 	if (bytes > ary_space_free_bytes(store, ARY_SPACE_FOR_MERGES))
 		ary_space_recount(store);
 	uint64_t free_bytes = ary_space_free_bytes(store, ARY_SPACE_FOR_MERGES);
 	uint64_t bytes_max = ary_claim_bytes_max(store);
 	if (kept_bytes > bytes_max) {
-		claim->status = ary_claim_refuse(kept_bytes - bytes_max, claim->err);
+		claim->status =
+			ary_claim_refuse(kept_bytes - bytes_max, claim->history_bytes, claim->err);
 		return;
 	}
 	/* Pins that are left were not revoked, or a read of theirs is just ending. */

@@ -17,7 +17,8 @@
  * commit thread's. */
 uint64_t ary_claim_bytes_max(struct ary_store *store);
 
-/* Claims the space for MERGE, which drops HISTORY_BYTES. Stops ARCHIVE if only the segment fits. After
+/* Claims the space for MERGE, which drops HISTORY_BYTES. Stops ARCHIVE if only the segment fits.
+ * After
  * OK, the caller must call ary_claim_end.
  * WOULD_BLOCK: the merge is postponed. NO_SPACE: the segment does not fit, even without history. */
 ARY_MUST_CHECK enum ary_status ary_claim_begin(struct ary_store *store,
@@ -28,7 +29,9 @@ ARY_MUST_CHECK enum ary_status ary_claim_begin(struct ary_store *store,
 
 void ary_claim_end(struct ary_store *store);
 
-/* Fails with NO_SPACE, and says that a merge needs LACKING_BYTES more. */
-enum ary_status ary_claim_refuse(uint64_t lacking_bytes, struct ary_error *err);
+/* Fails with NO_SPACE, and says that a merge needs LACKING_BYTES more, and the space to archive
+ * HISTORY_BYTES. */
+enum ary_status ary_claim_refuse(uint64_t lacking_bytes, uint64_t history_bytes,
+				 struct ary_error *err);
 
 #endif

@@ -213,6 +213,7 @@ static void pick_groups(struct picker *picker)
 		if (score->is_worthwhile && lacking_bytes > 0) {
 			pick->too_large++;
 			pick->lacking_bytes = ary_max_u64(pick->lacking_bytes, lacking_bytes);
+			pick->dead_bytes = ary_max_u64(pick->dead_bytes, score->gain);
 		}
 		if (!score->is_worthwhile || lacking_bytes > 0) {
 			i++;

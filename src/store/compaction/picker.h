@@ -68,6 +68,7 @@ struct ary_pick {
 	size_t count;
 	size_t too_large;	/* segments that are worth a merge, but do not fit on the disk */
 	uint64_t lacking_bytes; /* the further space that the largest of those segments needs */
+	uint64_t dead_bytes;	/* the most that one of those segments would archive */
 	uint64_t gain_bytes;	/* what all steps drop */
 };
 

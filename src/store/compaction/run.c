@@ -345,7 +345,7 @@ static enum ary_status run_pass(struct run *run, struct ary_error *err)
 static enum ary_status run_passes(struct run *run, struct ary_error *err)
 {
 	size_t too_large = SIZE_MAX;
-	uint64_t lacking_bytes;
+	uint64_t lacking_bytes, history_bytes;
 	enum ary_status status;
 	bool should_continue;
 	do {
@@ -357,9 +357,12 @@ static enum ary_status run_passes(struct run *run, struct ary_error *err)
 				  run->pick.too_large > 0 && run->pick.too_large < too_large;
 		too_large = run->pick.too_large;
 		lacking_bytes = run->pick.lacking_bytes;
+		history_bytes = wants_archive(run) ? run->pick.dead_bytes : 0;
 		release(run);
 	} while (should_continue);
-	return status == ARY_OK && too_large > 0 ? ary_claim_refuse(lacking_bytes, err) : status;
+	return status == ARY_OK && too_large > 0
+		       ? ary_claim_refuse(lacking_bytes, history_bytes, err)
+		       : status;
 }
 
 enum ary_status ary_compaction_run(struct ary_store *store, enum ary_compaction_effort effort,

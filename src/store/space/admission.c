@@ -11,6 +11,10 @@
 /* A stalled group tries again when a merge ends, or after this time. */
 static const uint64_t RETRY_NS = 100000000;
 
+/* Writes wait this many times as long for the merge of an oversized segment. It takes longer, and
+ * may never fit again if a write takes its space. */
+enum { OVERSIZED_STALL_FACTOR = 6 };
+
 /* The size of a short value's record. */
 static const uint64_t SHORT_BYTES = 4096;
 
@@ -38,7 +42,10 @@ static uint64_t lack_of(const struct ary_store *store, uint64_t wanted_bytes)
 static bool is_overdue(const struct ary_store *store)
 {
 	uint64_t stalled_ns = store->space->stalled_ns;
-	return stalled_ns != 0 && now_ns(store) - stalled_ns >= store->options.stall_ms * 1000000;
+	uint64_t ms = store->options.stall_ms;
+	if (stalled_ns != 0 && ary_space_is_oversized(store, store->space->claimed_bytes))
+		ms *= OVERSIZED_STALL_FACTOR;
+	return stalled_ns != 0 && now_ns(store) - stalled_ns >= ms * 1000000;
 }
 
 /* An overdue stall shows that merges do not free their share in time. */
@@ -173,14 +180,29 @@ static enum ary_status reclaim(struct ary_store *store, uint64_t wanted_bytes,
 	return bytes == 0 || yield_archive(store, bytes) ? ARY_OK : ARY_NO_SPACE;
 }
 
+/* Returns how much must be free, or in the archive, for BYTES that leave RESERVE_BYTES. An
+ * oversized segment counts only as long as merges can free its space, so no write is refused for
+ * it. */
+static uint64_t find_wanted(struct ary_store *store, uint64_t bytes, uint64_t reserve_bytes)
+{
+	uint64_t merge_bytes = ary_space_reserve(store, ARY_SPACE_FOR_DELETES, bytes);
+	uint64_t wanted_bytes = bytes + ary_max_u64(reserve_bytes, merge_bytes);
+	uint64_t more_bytes = store->space->oversized.fitting_bytes;
+	if (more_bytes == 0 || is_overdue(store))
+		return wanted_bytes;
+	more_bytes += bytes + 2 * ary_space_reserve(store, ARY_SPACE_FOR_MERGES, 0);
+	return more_bytes > wanted_bytes && judge(store, more_bytes) == ARY_SPACE_STALLED
+		       ? more_bytes
+		       : wanted_bytes;
+}
+
 /* Frees the space for BYTES, which leave RESERVE_BYTES. The space for a merge need not be free, as
  * long as the archive can yield it. Fails as ary_space_admit does, or with NO_SPACE. */
 static enum ary_status admit(struct ary_store *store, uint64_t bytes, uint64_t reserve_bytes,
 			     struct ary_error *err)
 {
 	struct ary_space *space = store->space;
-	uint64_t merge_bytes = ary_space_reserve(store, ARY_SPACE_FOR_DELETES, bytes);
-	uint64_t wanted_bytes = bytes + ary_max_u64(reserve_bytes, merge_bytes);
+	uint64_t wanted_bytes = find_wanted(store, bytes, reserve_bytes);
 	if (judge(store, wanted_bytes) == ARY_SPACE_STALLED)
 		ary_space_revoke_pins(store, ARY_SPACE_STALLED);
 	if (judge(store, wanted_bytes) == ARY_SPACE_STALLED) {

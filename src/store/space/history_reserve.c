@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The reserve that history leaves: a tenth of the volume, while the store's own values fill it. If
- * other programs put that out of reach, it is a tenth of the capacity.
+ * other programs put that out of reach, it is a tenth of the capacity. It is larger while an
+ * oversized segment is worth a merge, so that this merge can archive what it drops.
  *
  * Each value that is written while less is free adds twice its size to a *debt*, so the free space
  * returns to the tenth. The archive pays once the debt covers all that is missing, or has the size
@@ -16,6 +17,11 @@ static uint64_t find_reserve(const struct ary_store *store, uint64_t free_bytes)
 	uint64_t bytes = store->space->total_bytes / ARY_HISTORY_RESERVE_DIVISOR;
 	if (bytes > reachable_bytes)
 		bytes = store->space->capacity_bytes / ARY_HISTORY_RESERVE_DIVISOR;
+	uint64_t merge_bytes = store->space->oversized.due_bytes;
+	if (merge_bytes > 0)
+		merge_bytes += ary_space_reserve(store, ARY_SPACE_FOR_DELETES, 0);
+	if (merge_bytes > bytes && merge_bytes <= reachable_bytes)
+		return merge_bytes;
 	return bytes > reachable_bytes ? 0 : bytes;
 }
 

@@ -41,7 +41,8 @@ static bool sweep(struct ary_space *space, enum sweep how)
 	return kept > 0;
 }
 
-/* Without memory for the list, pinned readers are cut off, and the last other one closes the file. */
+/* Without memory for the list, pinned readers are cut off, and the last other one closes the
+ * file. */
 void ary_retired_add(struct ary_store *store, struct ary_segment *segment)
 {
 	struct ary_space *space = store->space;

@@ -20,9 +20,8 @@ static const uint64_t UNCOUNTED_BYTES_MAX = UINT64_C(1) << 30;
 /* How much free space the estimate may miss on a nearly full disk. */
 static const uint64_t MISSED_BYTES_MAX = 64 << 10;
 
-/* A segment may have this fraction of the capacity, and always SEGMENT_BYTES_MIN. */
+/* A segment may have this fraction of the capacity, and always `segment_bytes_min`. */
 enum { SEGMENT_DIVISOR = 64 };
-static const uint64_t SEGMENT_BYTES_MIN = 1 << 20;
 
 /* A merge leaves this fraction of `disk_reserve_bytes`, and at most MERGE_RESERVE_BYTES_MAX. */
 enum { MERGE_RESERVE_DIVISOR = 32, MERGE_RESERVE_BYTES_MAX = 256 << 10 };
@@ -61,13 +60,14 @@ uint64_t ary_space_capacity_bytes(const struct ary_store *store)
 
 uint64_t ary_space_segment_bytes(const struct ary_store *store)
 {
-	return ary_max_u64(store->space->capacity_bytes / SEGMENT_DIVISOR, SEGMENT_BYTES_MIN);
+	return ary_max_u64(store->space->capacity_bytes / SEGMENT_DIVISOR,
+			   store->options.segment_bytes_min);
 }
 
 /* The group that fills a segment exceeds the segment's size, and grows when it is encoded. */
 static uint64_t sealed_bytes_max(const struct ary_store *store, uint64_t capacity_bytes)
 {
-	return ary_max_u64(capacity_bytes / SEGMENT_DIVISOR, SEGMENT_BYTES_MIN) +
+	return ary_max_u64(capacity_bytes / SEGMENT_DIVISOR, store->options.segment_bytes_min) +
 	       2 * store->options.batch_bytes_max;
 }
 
@@ -195,6 +195,7 @@ static void measure(struct ary_store *store, enum precision precision)
 	if (space->claimed_bytes == 0)
 		space->capacity_bytes = capacity_at(store, reported_bytes);
 	space->largest_bytes = find_largest(&store->segments);
+	space->oversized = ary_space_find_oversized(store);
 	space->checked_ns = ary_monotonic_ns(store->options.env);
 	space->reclaimable.merge_bytes = UINT64_MAX;
 }
@@ -202,6 +203,9 @@ static void measure(struct ary_store *store, enum precision precision)
 void ary_space_open(struct ary_store *store)
 {
 	store->space->largest_bytes = find_largest(&store->segments);
+	if (store->options.scrub)
+		ary_space_check_oversized(store);
+	store->space->checked_ns = 0;
 }
 
 void ary_space_measure(struct ary_store *store)

@@ -27,7 +27,7 @@ enum ary_space_user {
 struct ary_space *ary_space_create(void);
 void ary_space_destroy(struct ary_space *space);
 
-/* Call this when the segments are known. */
+/* Call this when the segments are known, and the compactor runs. */
 void ary_space_open(struct ary_store *store);
 
 /* The level as of the last write. Threads: any. */
@@ -54,10 +54,6 @@ uint64_t ary_space_capacity_bytes(const struct ary_store *store);
 uint64_t ary_space_segment_bytes(const struct ary_store *store);
 uint64_t ary_space_reserve_bytes(const struct ary_store *store);
 uint64_t ary_space_reported_bytes(const struct ary_store *store);
-
-/* Whether the reserve does not provide for a merge that copies KEPT_BYTES. Such a segment was
- * written by an earlier release, or when the capacity was larger. */
-bool ary_space_is_oversized(const struct ary_store *store, uint64_t kept_bytes);
 
 /* Returns the free space less the reserve that USER leaves. */
 uint64_t ary_space_free_bytes(const struct ary_store *store, enum ary_space_user user);

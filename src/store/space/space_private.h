@@ -6,6 +6,13 @@
 
 #include "store/space/space.h"
 
+/* The largest of the oversized segments (oversized.c); 0: there is none. */
+struct ary_space_oversized {
+	uint64_t fitting_bytes; /* that a merge keeps, of those whose merge fits */
+	uint64_t unfit_bytes;	/* the same of the others */
+	uint64_t due_bytes;	/* the whole size, of those that are worth a merge */
+};
+
 struct ary_space {
 	/* ---- space.c ---- */
 	uint64_t checked_ns; /* time of the last measurement; 0: there was none */
@@ -19,6 +26,7 @@ struct ary_space {
 	uint64_t total_bytes; /* size of the file system; 0: unknown */
 	_Atomic uint64_t capacity_bytes;
 	_Atomic uint64_t largest_bytes; /* size of the largest segment */
+	struct ary_space_oversized oversized;
 	_Atomic uint64_t claimed_bytes; /* for the running merge */
 	/* The most that this merge frees. At its end, neither the segments nor the free space show
 	 * these bytes for a moment. */
@@ -60,6 +68,14 @@ uint64_t ary_space_reserve(const struct ary_store *store, enum ary_space_user us
 
 /* Returns the reserve that values would leave if FREE_BYTES were free. Threads: any. */
 uint64_t ary_space_reserve_at(const struct ary_store *store, uint64_t free_bytes);
+
+/* Whether the reserve does not provide for a merge that copies KEPT_BYTES. Threads: any. */
+bool ary_space_is_oversized(const struct ary_store *store, uint64_t kept_bytes);
+
+struct ary_space_oversized ary_space_find_oversized(const struct ary_store *store);
+
+/* Warns if an oversized segment cannot be merged, and says how much to free. */
+void ary_space_check_oversized(struct ary_store *store);
 
 /* Estimates, from the latest merges, how much is reclaimable at no cost of history. */
 uint64_t ary_space_reclaimable_without_history(const struct ary_store *store);
