@@ -202,6 +202,15 @@ enum ary_status ary_file_truncate(struct ary_file *file, uint64_t size, struct a
 	return ary_disk_calls_leave(file->env->ops->file_truncate(file, size, err));
 }
 
+void ary_file_trim(struct ary_file *file)
+{
+	if (file->env->ops->file_trim == NULL)
+		return;
+	ary_disk_calls_enter("truncate");
+	file->env->ops->file_trim(file);
+	(void)ary_disk_calls_leave(ARY_OK);
+}
+
 enum ary_status ary_file_sync(struct ary_file *file, struct ary_error *err)
 {
 	ary_disk_calls_enter("fsync");

@@ -101,6 +101,9 @@ struct ary_env_ops {
 	void (*file_prefetch)(struct ary_file *file, uint64_t offset, uint64_t size);
 	const uint8_t *(*file_find_mapped)(struct ary_file *file, uint64_t offset, size_t size);
 	void (*file_unmap_pages)(struct ary_file *file);
+
+	/* This may be NULL. */
+	void (*file_trim)(struct ary_file *file);
 };
 
 /* Base structs: an implementation's env, directory and file structs each begin with one of
@@ -237,6 +240,10 @@ ARY_MUST_CHECK enum ary_status ary_file_write_at(struct ary_file *file, uint64_t
 
 ARY_MUST_CHECK enum ary_status ary_file_truncate(struct ary_file *file, uint64_t size,
 						 struct ary_error *err);
+
+/* Call this when FILE will not grow any more, but stays open. Frees the blocks that the file system
+ * has allocated beyond its end, as XFS does for a growing file. A failure is harmless. */
+void ary_file_trim(struct ary_file *file);
 
 /* Calls fdatasync. After OK, everything written to the file and its size are durable. After a
  * failure it is unknown which contents are durable, because the kernel drops the pages that it

@@ -10,6 +10,7 @@
 #include <sys/random.h>
 #include <sys/stat.h>
 #include <sys/uio.h>
+#include <sys/vfs.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -52,6 +53,13 @@ int ary_posix_stat(int fd, struct stat *out)
 		result = fstat(fd, out);
 	} while (result != 0 && ary_posix_retry(&tries));
 	return result;
+}
+
+uint32_t ary_posix_file_system(int fd)
+{
+	struct statfs system;
+
+	return fstatfs(fd, &system) == 0 ? (uint32_t)system.f_type : 0;
 }
 
 static enum ary_status check_opened(int fd, const struct posix_dir *dir, const char *name,
@@ -311,6 +319,16 @@ static enum ary_status file_truncate(struct ary_file *file, uint64_t size, struc
 	return ARY_OK;
 }
 
+/* Only XFS keeps such blocks. A truncation to the present size frees them. */
+static void file_trim(struct ary_file *file)
+{
+	uint64_t size = 0;
+
+	if (ary_posix_file_system(file_of(file)->fd) == ARY_POSIX_XFS &&
+	    file_size(file, &size, NULL) == ARY_OK)
+		(void)file_truncate(file, size, NULL);
+}
+
 static enum ary_status file_sync(struct ary_file *file, struct ary_error *err)
 {
 	struct posix_file *self = file_of(file);
@@ -398,6 +416,7 @@ struct ary_env *ary_env_posix(void)
 		.file_prefetch = file_prefetch,
 		.file_find_mapped = file_find_mapped,
 		.file_unmap_pages = file_unmap_pages,
+		.file_trim = file_trim,
 		.wall_ms = wall_ms,
 		.monotonic_ns = monotonic_ns,
 		.random = fill_random,

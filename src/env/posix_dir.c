@@ -9,7 +9,6 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
-#include <sys/vfs.h>
 #include <unistd.h>
 
 #include "base/alloc.h"
@@ -17,9 +16,6 @@
 /* The space that is reported if the file system reports none: the largest number that every JSON
  * reader can hold. */
 static const uint64_t UNKNOWN_BYTES = (UINT64_C(1) << 53) - 1;
-
-/* What statfs(2) calls BTRFS_SUPER_MAGIC. */
-static const uint32_t BTRFS_TYPE = 0x9123683e;
 
 static struct posix_dir *dir_of(struct ary_dir *dir)
 {
@@ -296,14 +292,6 @@ enum ary_status ary_posix_dir_unlink(struct ary_dir *dir, const char *name, stru
 	return status;
 }
 
-/* Whether FD is on btrfs, whose free space reflects written bytes only after a sync. */
-static bool counts_late(int fd)
-{
-	struct statfs system;
-
-	return fstatfs(fd, &system) == 0 && (uint32_t)system.f_type == BTRFS_TYPE;
-}
-
 enum ary_status ary_posix_dir_space(struct ary_dir *dir, bool exact, uint64_t *free_bytes_out,
 				    uint64_t *total_bytes_out, struct ary_error *err)
 {
@@ -312,9 +300,9 @@ enum ary_status ary_posix_dir_space(struct ary_dir *dir, bool exact, uint64_t *f
 	unsigned tries = 0;
 	int result;
 
-	/* Some file systems count written bytes only after a sync. A failure of syncfs is ignored,
+	/* btrfs counts written bytes only after a sync. A failure of syncfs is ignored,
 	 * because the next fsync of a file will report it. */
-	if (exact && counts_late(self->fd))
+	if (exact && ary_posix_file_system(self->fd) == ARY_POSIX_BTRFS)
 		(void)syncfs(self->fd);
 	do {
 		result = fstatvfs(self->fd, &space);

@@ -14,20 +14,17 @@
 #include <signal.h>
 #include <stdio.h>
 #include <sys/stat.h>
-#include <sys/vfs.h>
 #include <unistd.h>
 
 /* The `f_type` of each file system on which a lease knows all readers of a file. A lease on NFS or
  * FUSE knows only the readers of that mount. overlayfs does not say what it lies on, and would copy
  * a file of a lower layer that is opened for writing. */
 static const uint32_t LOCAL_TYPES[] = {
-	0x0000ef53, /* ext2, ext3, ext4 */
-	0x58465342, /* XFS */
-	0x9123683e, /* Btrfs */
-	0x2fc12fc1, /* ZFS */
-	0xf2f52010, /* F2FS */
-	0xca451a4e, /* bcachefs */
-	0x01021994, /* tmpfs */
+	0x0000ef53,				      /* ext2, ext3, ext4 */
+	ARY_POSIX_XFS,	 ARY_POSIX_BTRFS, 0x2fc12fc1, /* ZFS */
+	0xf2f52010,				      /* F2FS */
+	0xca451a4e,				      /* bcachefs */
+	ARY_POSIX_TMPFS,
 };
 
 static bool is_large(const struct stat *status)
@@ -45,12 +42,10 @@ static bool is_sole_descriptor(int fd)
 
 static bool is_on_local_file_system(int fd)
 {
-	struct statfs system;
+	uint32_t type = ary_posix_file_system(fd);
 
-	if (fstatfs(fd, &system) != 0)
-		return false;
 	for (size_t i = 0; i < sizeof(LOCAL_TYPES) / sizeof(LOCAL_TYPES[0]); i++) {
-		if ((uint32_t)system.f_type == LOCAL_TYPES[i])
+		if (type == LOCAL_TYPES[i])
 			return true;
 	}
 	return false;

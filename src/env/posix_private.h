@@ -45,6 +45,12 @@ struct posix_file {
  * *TRIES counts the interruptions, and starts at 0. */
 bool ary_posix_retry(unsigned *tries);
 
+/* Returns the `f_type` of statfs(2) for FD; 0: unknown. */
+uint32_t ary_posix_file_system(int fd);
+#define ARY_POSIX_BTRFS UINT32_C(0x9123683e)
+#define ARY_POSIX_TMPFS UINT32_C(0x01021994)
+#define ARY_POSIX_XFS UINT32_C(0x58465342)
+
 /* As fstat(2), but retries after EINTR. */
 int ary_posix_stat(int fd, struct stat *out);
 

@@ -330,6 +330,7 @@ void ary_segment_trim(struct ary_segment *segment)
 	if (!segment->uncertain && segment->file_bytes > end &&
 	    ary_file_truncate(segment->file, end, NULL) == ARY_OK)
 		segment->file_bytes = end;
+	ary_file_trim(segment->file);
 }
 
 enum ary_status ary_segment_sync(struct ary_segment *segment, struct ary_error *err)

@@ -102,8 +102,8 @@ ARY_MUST_CHECK enum ary_status ary_segment_append(struct ary_segment *segment,
  * the end of the file. */
 void ary_segment_preallocate(struct ary_segment *segment, size_t bytes);
 
-/* Truncates the unused preallocated newlines. Call it when nothing more will be appended. If it
- * fails, they stay in the file. */
+/* Truncates the unused preallocated newlines, and what the file system has preallocated. Call it
+ * when nothing more will be appended. If it fails, they stay in the file. */
 void ary_segment_trim(struct ary_segment *segment);
 
 /* Makes everything appended durable (fsync). UNCERTAIN if the fsync failed, whatever the cause. It

@@ -271,7 +271,10 @@ static enum ary_status write_lines(struct work *work, struct ary_error *err)
 static enum ary_status write_seal(struct work *work, struct ary_error *err)
 {
 	enum ary_status status = put_seal_line(work, err);
-	return status == ARY_OK ? flush_and_sync(work, err) : status;
+	if (status == ARY_OK)
+		status = flush_and_sync(work, err);
+	ary_segment_trim(work->output);
+	return status;
 }
 
 /* Commit thread job: syncs the active segment. The merge may have dropped old values because writes
