@@ -8,9 +8,12 @@
 #include "app/backup/source.h"
 #include "app/client/cache_size.h"
 #include "app/options/console.h"
+#include "app/restore/shortfall.h"
 #include "base/number.h"
 #include "log/placement_map.h"
 #include "store/cache/marker.h"
+
+#define DOES_NOT_FIT "the backup does not fit on the disk: enlarge the volume"
 
 /* ---- The target ---- */
 
@@ -117,10 +120,43 @@ void ary_restore_replay_warn_if_cache(const struct ary_config *config, struct ar
 	ary_endpoint_close(&server);
 }
 
-const char *ary_restore_replay_remedy(enum ary_status status, const char *otherwise)
+/* Whether the target of FAILURE may have keys that are not from its backup. */
+static bool has_other_keys(const struct ary_restore_failure *failure)
 {
+	const struct ary_restore_flag *flag = &failure->replay->flag;
+
+	return failure->target->config->merge &&
+	       (!flag->is_set || ary_restore_flag_check(flag, failure->point, NULL) != ARY_OK);
+}
+
+static const char *describe_shortfall(struct ary_restore_failure *failure)
+{
+	const struct ary_restore_footprint_query query = {
+		.lines = &failure->replay->lines,
+		.sets = failure->replay->sets,
+		.failed_line = failure->report->line,
+		.seq = failure->point->state.seq,
+	};
+	struct ary_error err;
+	uint64_t bytes;
+
+	if (ary_restore_shortfall_estimate(failure->target, query, has_other_keys(failure), &bytes,
+					   &err) != ARY_OK) {
+		ary_warn("cannot tell how many bytes the disk lacks: %s", err.text);
+		return DOES_NOT_FIT " or free space, and";
+	}
+	snprintf(failure->remedy, sizeof(failure->remedy),
+		 DOES_NOT_FIT " by %" PRIu64 " bytes (%" PRIu64 " MiB) or free that much, and",
+		 bytes, bytes >> 20);
+	return failure->remedy;
+}
+
+const char *ary_restore_replay_remedy(struct ary_restore_failure *failure, const char *otherwise)
+{
+	enum ary_status status = failure->report->error.status;
+
 	if (status == ARY_NO_SPACE)
-		return "the backup does not fit on the disk: enlarge the volume or free space, and";
+		return describe_shortfall(failure);
 	if (status == ARY_MEMORY_FULL)
 		return "the backup's keys do not fit in memory: raise the limit, and";
 	return otherwise;
@@ -143,7 +179,7 @@ enum ary_exit ary_restore_replay_open(const struct ary_config *config, struct ar
 	struct ary_import_slice *slice = &out->lines;
 	const struct ary_import_source lines = {.config = config, .slice = slice};
 	struct ary_importer_options options = ary_import_options(&lines);
-	struct ary_importer_report report;
+	struct ary_importer_report report = {.sets = 0};
 	struct ary_error err;
 
 	*out = (struct ary_restore_replay){.map_line = {.size = 0}};
@@ -160,6 +196,7 @@ enum ary_exit ary_restore_replay_open(const struct ary_config *config, struct ar
 	options.admit = note_line;
 	options.allows_context = &out->locks;
 	enum ary_exit code = ary_import_check(&lines, &options, &report);
+	out->sets = report.sets;
 	if (out->locks.count > 0)
 		slice->edit = ary_restore_locks_edit;
 	return code;

@@ -13,6 +13,7 @@
 /* The lines of a backup, ready to be imported. Do not move this. */
 struct ary_restore_replay {
 	struct ary_import_slice lines;
+	uint64_t sets;		 /* how many of the lines are Sets */
 	struct ary_buf map_line; /* the first line with the map of a shard; may be empty */
 	struct ary_restore_locks locks;
 	struct ary_restore_flag flag; /* of the target */
@@ -42,8 +43,18 @@ void ary_restore_replay_warn_if_cache(const struct ary_config *config, struct ar
 void ary_restore_replay_print(const struct ary_restore_point *point,
 			      const struct ary_importer_report *report);
 
-/* Returns the words before "run the same command", after a restore has failed with STATUS. They say
- * how to make room if the target is too small. Else they are OTHERWISE. */
-const char *ary_restore_replay_remedy(enum ary_status status, const char *otherwise);
+/* A restore that has failed. All is borrowed. */
+struct ary_restore_failure {
+	const struct ary_backup_source *target;
+	const struct ary_restore_point *point;
+	const struct ary_restore_replay *replay;
+	const struct ary_importer_report *report;
+	char remedy[160];
+};
+
+/* Returns the words before "run the same command", borrowed from FAILURE. If the target is too
+ * small, they say what to enlarge, and for a disk by how much; that reads the lines again. Else
+ * they are OTHERWISE. */
+const char *ary_restore_replay_remedy(struct ary_restore_failure *failure, const char *otherwise);
 
 #endif

@@ -26,22 +26,6 @@ static bool is_refusal(enum ary_status status)
 	       status == ARY_INVALID || status == ARY_UNSUPPORTED;
 }
 
-/* Says what to do after a restore has failed with STATUS. Returns CODE. */
-static enum ary_exit advise(const struct ary_config *config, const struct ary_restore_flag *flag,
-			    enum ary_status status, enum ary_exit code)
-{
-	const char *effect = flag->is_set ? ", so the store serves no keys" : "";
-
-	if (is_refusal(status))
-		return ary_complain(code,
-				    "the restore is incomplete%s; the store will refuse it again "
-				    "until the cause is removed",
-				    effect);
-	return ary_complain(code, "the restore is incomplete%s; %s run the same command %s", effect,
-			    ary_restore_replay_remedy(status, "to finish it,"),
-			    config->merge || flag->is_set ? "again" : "with --merge");
-}
-
 /* One run of the command, for one store. */
 struct run {
 	const struct ary_config *config;
@@ -51,6 +35,36 @@ struct run {
 	struct ary_restore_replay backup;
 	struct ary_importer_report report;
 };
+
+/* Says what to do after RUN has failed to fill TARGET. Returns CODE. */
+static enum ary_exit advise(const struct run *run, const struct ary_backup_source *target,
+			    enum ary_exit code)
+{
+	const struct ary_restore_flag *flag = &run->backup.flag;
+	struct ary_restore_failure failure = {target, run->point, &run->backup, &run->report, ""};
+	const char *effect = flag->is_set ? ", so the store serves no keys" : "";
+
+	if (is_refusal(run->report.error.status))
+		return ary_complain(code,
+				    "the restore is incomplete%s; the store will refuse it again "
+				    "until the cause is removed",
+				    effect);
+	return ary_complain(code, "the restore is incomplete%s; %s run the same command %s", effect,
+			    ary_restore_replay_remedy(&failure, "to finish it,"),
+			    run->config->merge || flag->is_set ? "again" : "with --merge");
+}
+
+/* Says what to do if RUN has failed at its first write because TARGET is full. Returns CODE. */
+static enum ary_exit advise_if_full(const struct run *run, const struct ary_backup_source *target,
+				    enum ary_exit code)
+{
+	struct ary_restore_failure failure = {target, run->point, &run->backup, &run->report, ""};
+
+	if (run->report.error.status != ARY_NO_SPACE)
+		return code;
+	return ary_complain(code, "%s run the same command again",
+			    ary_restore_replay_remedy(&failure, ""));
+}
 
 static enum ary_exit replay(struct run *run)
 {
@@ -63,8 +77,10 @@ static enum ary_exit replay(struct run *run)
 	struct ary_importer_report *report = &run->report;
 
 	ary_restore_replay_warn_if_cache(config, run->store);
-	if (ary_restore_flag_set(flag, &target, run->point, &report->error) != ARY_OK)
-		return ary_complain(ARY_EXIT_STORE, "%s; nothing was restored", report->error.text);
+	if (ary_restore_flag_set(flag, &target, run->point, &report->error) != ARY_OK) {
+		ary_warn("%s; nothing was restored", report->error.text);
+		return advise_if_full(run, &target, ARY_EXIT_STORE);
+	}
 	enum ary_exit code = ary_import_lines(&lines, run->store, report);
 	if (code == ARY_EXIT_OK && run->takeover != NULL)
 		code = ary_restore_takeover_commit(run->takeover);
@@ -73,9 +89,9 @@ static enum ary_exit replay(struct run *run)
 	/* With --merge, an earlier run may have begun the restore. */
 	if (code != ARY_EXIT_OK && report->applied == 0 && !flag->is_set &&
 	    (!config->merge || is_refusal(report->error.status)))
-		return code;
+		return advise_if_full(run, &target, code);
 	if (code != ARY_EXIT_OK)
-		return advise(config, flag, report->error.status, code);
+		return advise(run, &target, code);
 	if (report->is_of_shard)
 		ary_import_warn_shard(config, run->store);
 	return ARY_EXIT_OK;

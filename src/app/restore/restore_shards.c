@@ -346,29 +346,32 @@ static bool try_shard(const struct restore *restore, size_t i, const struct ary_
 	return status == ARY_OK;
 }
 
-static enum ary_exit send_shard(const struct restore *restore, size_t i)
+static enum ary_exit send_shard(struct restore *restore, size_t i)
 {
 	uint64_t id = restore->manifest->shards[i].id;
 	struct ary_config config = restore->config;
-	struct ary_restore_flag flag = restore->targets[i].flag;
+	const struct ary_backup_source target = {.config = &config};
+	struct part *part = &restore->parts[i];
 
+	part->replay.flag = restore->targets[i].flag;
 	config.server = restore->targets[i].urls;
 	ary_restore_replay_warn_if_cache(&config, NULL);
 	for (unsigned attempt = 1;; attempt++) {
 		struct ary_importer_report report = {.lines = 0};
+		struct ary_restore_failure failure = {&target, &part->point, &part->replay, &report,
+						      ""};
 
-		if (try_shard(restore, i, &config, &flag, &report)) {
+		if (try_shard(restore, i, &config, &part->replay.flag, &report)) {
 			printf("shard %" PRIu64 "\n", id);
-			ary_restore_replay_print(&restore->parts[i].point, &report);
+			ary_restore_replay_print(&part->point, &report);
 			return ARY_EXIT_OK;
 		}
 		if (attempt == ATTEMPTS || !ary_shard_is_outage(report.error.status))
-			return ary_complain(ARY_EXIT_STORE,
-					    "the restore of shard %" PRIu64
-					    " is incomplete; %s run the same command again",
-					    id,
-					    ary_restore_replay_remedy(report.error.status,
-								      "remove the cause, and"));
+			return ary_complain(
+				ARY_EXIT_STORE,
+				"the restore of shard %" PRIu64
+				" is incomplete; %s run the same command again",
+				id, ary_restore_replay_remedy(&failure, "remove the cause, and"));
 		ary_warn("sending shard %" PRIu64 " again", id);
 		ary_thread_sleep((uint64_t)PAUSE_MS << (attempt - 1));
 	}
@@ -417,7 +420,7 @@ static void redirect_old_routes(const struct restore *restore, const char *url)
 	ary_shard_close(&shard);
 }
 
-static enum ary_exit send_all(const struct restore *restore)
+static enum ary_exit send_all(struct restore *restore)
 {
 	struct ary_repair repair = {.config = &restore->config};
 	const char *living_url = NULL;
