@@ -202,6 +202,14 @@ enum ary_status ary_file_truncate(struct ary_file *file, uint64_t size, struct a
 	return ary_disk_calls_leave(file->env->ops->file_truncate(file, size, err));
 }
 
+enum ary_status ary_file_allocate(struct ary_file *file, uint64_t size, struct ary_error *err)
+{
+	if (file->env->ops->file_allocate == NULL)
+		return ary_fail(err, ARY_UNSUPPORTED, "files cannot be allocated");
+	ary_disk_calls_enter("fallocate");
+	return ary_disk_calls_leave(file->env->ops->file_allocate(file, size, err));
+}
+
 void ary_file_trim(struct ary_file *file)
 {
 	if (file->env->ops->file_trim == NULL)

@@ -102,7 +102,9 @@ struct ary_env_ops {
 	const uint8_t *(*file_find_mapped)(struct ary_file *file, uint64_t offset, size_t size);
 	void (*file_unmap_pages)(struct ary_file *file);
 
-	/* This may be NULL. */
+	/* These may be NULL. */
+	enum ary_status (*file_allocate)(struct ary_file *file, uint64_t size,
+					 struct ary_error *err);
 	void (*file_trim)(struct ary_file *file);
 };
 
@@ -239,6 +241,11 @@ ARY_MUST_CHECK enum ary_status ary_file_write_at(struct ary_file *file, uint64_t
 						 struct ary_error *err);
 
 ARY_MUST_CHECK enum ary_status ary_file_truncate(struct ary_file *file, uint64_t size,
+						 struct ary_error *err);
+
+/* Makes FILE take SIZE bytes of the disk and of its quotas, without writing them. UNSUPPORTED if
+ * the file system cannot, or would take them from memory. */
+ARY_MUST_CHECK enum ary_status ary_file_allocate(struct ary_file *file, uint64_t size,
 						 struct ary_error *err);
 
 /* Call this when FILE will not grow any more, but stays open. Frees the blocks that the file system

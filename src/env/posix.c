@@ -319,6 +319,23 @@ static enum ary_status file_truncate(struct ary_file *file, uint64_t size, struc
 	return ARY_OK;
 }
 
+static enum ary_status file_allocate(struct ary_file *file, uint64_t size, struct ary_error *err)
+{
+	struct posix_file *self = file_of(file);
+	unsigned tries = 0;
+	int result;
+
+	if (ary_posix_file_system(self->fd) == ARY_POSIX_TMPFS)
+		return ary_fail(err, ARY_UNSUPPORTED, "%s is in memory", self->path);
+	do {
+		result = fallocate(self->fd, 0, 0, (off_t)size);
+	} while (result != 0 && ary_posix_retry(&tries));
+	if (result == 0)
+		return ARY_OK;
+	return ary_fail_errno(err, is_unsupported() ? ENOTSUP : errno, "cannot allocate %s",
+			      self->path);
+}
+
 /* Only XFS keeps such blocks. A truncation to the present size frees them. */
 static void file_trim(struct ary_file *file)
 {
@@ -416,6 +433,7 @@ struct ary_env *ary_env_posix(void)
 		.file_prefetch = file_prefetch,
 		.file_find_mapped = file_find_mapped,
 		.file_unmap_pages = file_unmap_pages,
+		.file_allocate = file_allocate,
 		.file_trim = file_trim,
 		.wall_ms = wall_ms,
 		.monotonic_ns = monotonic_ns,

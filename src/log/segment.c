@@ -268,23 +268,47 @@ static enum ary_status mark_uncertain(struct ary_segment *segment, const struct 
 	return ARY_UNCERTAIN;
 }
 
-/* Truncates the file at END and fsyncs it. After OK, exactly [0, END) is on disk. */
+/* Overwrites the file from END on with newlines, which readers ignore. Writes only where other
+ * bytes are. Sets *SIZE_OUT to the size of the file. */
+static enum ary_status blank_from(struct ary_segment *segment, uint64_t end, uint64_t *size_out,
+				  struct ary_error *err)
+{
+	uint8_t block[4096], newlines[sizeof(block)];
+	size_t size = sizeof(block), written;
+	enum ary_status status = ARY_OK;
+
+	memset(newlines, '\n', sizeof(newlines));
+	for (*size_out = end; status == ARY_OK && size > 0; *size_out += size) {
+		status = ary_file_read_at(segment->file, *size_out, block, sizeof(block), &size,
+					  err);
+		if (status == ARY_OK && memcmp(block, newlines, size) != 0)
+			status = ary_file_write_at(segment->file, *size_out, newlines, size,
+						   &written, err);
+	}
+	return status;
+}
+
+/* Cuts the file off at END and fsyncs it. After OK, exactly [0, END) is on disk, and perhaps
+ * newlines: at the end of a quota, btrfs refuses even a truncation. */
 static enum ary_status truncate_and_sync(struct ary_segment *segment, uint64_t end,
 					 struct ary_error *err)
 {
 	struct ary_error cause;
+	uint64_t size = end;
 
-	if (ary_file_truncate(segment->file, end, &cause) != ARY_OK ||
-	    ary_file_sync(segment->file, &cause) != ARY_OK)
+	enum ary_status status = ary_file_truncate(segment->file, end, &cause);
+	if (status == ARY_NO_SPACE)
+		status = blank_from(segment, end, &size, &cause);
+	if (status != ARY_OK || ary_file_sync(segment->file, &cause) != ARY_OK)
 		return mark_uncertain(segment, &cause, err);
 	atomic_store(&segment->bytes, end);
 	atomic_store(&segment->durable_bytes, end);
-	segment->file_bytes = end;
+	segment->file_bytes = size;
 	return ARY_OK;
 }
 
-enum ary_status ary_segment_append(struct ary_segment *segment, struct ary_bytes bytes,
-				   struct ary_error *err)
+enum ary_status ary_segment_write(struct ary_segment *segment, struct ary_bytes bytes,
+				  struct ary_error *err)
 {
 	uint64_t end = ary_segment_bytes(segment);
 	size_t written;
@@ -293,15 +317,29 @@ enum ary_status ary_segment_append(struct ary_segment *segment, struct ary_bytes
 	if (status != ARY_OK || bytes.size == 0)
 		return status;
 	status = ary_file_write_at(segment->file, end, bytes.data, bytes.size, &written, err);
-	if (status == ARY_OK) {
-		atomic_store(&segment->bytes, end + bytes.size);
-		if (segment->file_bytes < end + bytes.size)
-			segment->file_bytes = end + bytes.size;
-		return ARY_OK;
-	}
-	/* Roll the partial write back. If that succeeds, the caller gets the error of the write. */
-	enum ary_status cut_status = truncate_and_sync(segment, end, err);
+	if (status != ARY_OK)
+		return status;
+	atomic_store(&segment->bytes, end + bytes.size);
+	if (segment->file_bytes < end + bytes.size)
+		segment->file_bytes = end + bytes.size;
+	return ARY_OK;
+}
+
+enum ary_status ary_segment_roll_back(struct ary_segment *segment, enum ary_status status,
+				      struct ary_error *err)
+{
+	if (segment->uncertain)
+		return ARY_UNCERTAIN;
+	enum ary_status cut_status = truncate_and_sync(segment, ary_segment_bytes(segment), err);
 	return cut_status == ARY_OK ? status : cut_status;
+}
+
+enum ary_status ary_segment_append(struct ary_segment *segment, struct ary_bytes bytes,
+				   struct ary_error *err)
+{
+	enum ary_status status = ary_segment_write(segment, bytes, err);
+
+	return status == ARY_OK ? ARY_OK : ary_segment_roll_back(segment, status, err);
 }
 
 void ary_segment_preallocate(struct ary_segment *segment, size_t bytes)

@@ -96,6 +96,13 @@ struct ary_file *ary_segment_file(struct ary_segment *segment);
 ARY_MUST_CHECK enum ary_status ary_segment_append(struct ary_segment *segment,
 						  struct ary_bytes bytes, struct ary_error *err);
 
+/* The two steps of ary_segment_append. If the write fails with STATUS, the caller must roll it
+ * back, which returns STATUS or UNCERTAIN. It may free disk space in between. */
+ARY_MUST_CHECK enum ary_status ary_segment_write(struct ary_segment *segment,
+						 struct ary_bytes bytes, struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_segment_roll_back(struct ary_segment *segment,
+						     enum ary_status status, struct ary_error *err);
+
 /* Preallocates: writes BYTES newlines after the last record, unless earlier ones are still unused.
  * The next appends overwrite them, so fsync need not store a new file size (on ext4 this saves one
  * write). A failure is harmless: the file then grows with each append. Readers ignore newlines at

@@ -53,6 +53,7 @@ void ary_store_options_default(struct ary_store_options *out)
 		.disk_reserve_bytes = UINT64_C(8) << 20,
 		.stall_ms = 10000,
 		.rotate_bytes = UINT64_C(1) << 30,
+		.segment_bytes_first = UINT64_C(4) << 20,
 		.segment_bytes_min = UINT64_C(1) << 20,
 		.compact_stale_bytes = UINT64_C(256) << 20,
 		.compact_percent = 25,
@@ -243,6 +244,28 @@ static bool is_denied(const struct ary_error *err)
 	return err->os_errno == EROFS || err->os_errno == EACCES || err->os_errno == EPERM;
 }
 
+/* Opens a store read-only, after CAUSE has shown that not even its recovery has space. A store
+ * without data has nothing to serve, and fails with NO_SPACE. */
+static enum ary_status open_despite_full_disk(const struct ary_store_options *options,
+					      const struct ary_error *cause, struct ary_store **out)
+{
+	struct ary_store *store;
+	struct ary_error ignored;
+	if (open_store(options, true, &store, &ignored) != ARY_OK)
+		return ARY_NO_SPACE;
+	if (ary_segment_table_sum(&store->segments).bytes == 0) {
+		(void)ary_store_close(store, NULL);
+		return ARY_NO_SPACE;
+	}
+	ary_mutex_lock(&store->fault_lock);
+	store->fault = *cause;
+	ary_mutex_unlock(&store->fault_lock);
+	if (options->scrub)
+		ary_store_log_read_only(store, cause);
+	*out = store;
+	return ARY_OK;
+}
+
 enum ary_status ary_store_open(const struct ary_store_options *options, struct ary_store **out,
 			       struct ary_error *err)
 {
@@ -253,6 +276,9 @@ enum ary_status ary_store_open(const struct ary_store_options *options, struct a
 	if (options->no_expiry_writes &&
 	    (status == ARY_READ_ONLY || (status != ARY_OK && is_denied(err != NULL ? err : &own))))
 		return open_store(options, true, out, err);
+	if (status == ARY_NO_SPACE && options->replicator == NULL &&
+	    (options->scrub || options->no_expiry_writes))
+		return open_despite_full_disk(options, err != NULL ? err : &own, out);
 	return status;
 }
 
@@ -315,11 +341,9 @@ enum ary_status ary_store_probe(struct ary_store *store, struct ary_error *err)
 static uint64_t find_free_bytes(struct ary_store *store)
 {
 	uint64_t free_bytes;
-	uint64_t total_bytes;
 	if (ary_watchdog_suspects(store))
 		return ary_space_reported_bytes(store);
-	return ary_dir_space(store->dir, &free_bytes, &total_bytes, NULL) == ARY_OK ? free_bytes
-										    : 0;
+	return ary_space_read(store, &free_bytes) ? free_bytes : 0;
 }
 
 void ary_store_stats(struct ary_store *store, struct ary_stats *out)

@@ -63,6 +63,9 @@ struct ary_store_options {
 	/* ---- Performance ---- */
 	/* A segment is sealed at this size, or sooner on a small volume (store/space/space.h). */
 	uint64_t rotate_bytes;
+	/* Segments begin with this size, and grow with the store. 0: only the volume limits
+	 * them. */
+	uint64_t segment_bytes_first;
 	uint64_t segment_bytes_min; /* the least size that a small volume imposes */
 	/* Automatic compaction starts at this many stale bytes, or sooner on a small log or
 	 * volume (store/compaction/trigger.h). 0: never. */

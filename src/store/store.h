@@ -43,7 +43,8 @@ struct ary_upload;
  * LOCKED: another process has the store open; the text names its pid.
  * CORRUPT: acknowledged data is damaged; the text names file, offset and seq. The log is unchanged.
  * INVALID: `cache_bytes` is set, but the store has keys and is not a cache.
- * UNSUPPORTED: a later format version. IO, NO_SPACE, NO_MEMORY.
+ * UNSUPPORTED: a later format version. IO, NO_MEMORY.
+ * NO_SPACE: but a single server, or a command that only reads, opens its data read-only instead.
  * READ_ONLY: the store is replicated, and neither `replicator` nor `no_expiry_writes` is set. */
 ARY_MUST_CHECK enum ary_status ary_store_open(const struct ary_store_options *options,
 					      struct ary_store **out, struct ary_error *err);

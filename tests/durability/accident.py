@@ -1,30 +1,12 @@
 # SPDX-License-Identifier: MIT
 """accident.py PROGRAM TYPE:MIB:PERCENT NODES; see accident.sh."""
 import contextlib
-import os
 import shutil
-import subprocess
 import sys
 
 from failures import wait_for
 from nodes import Site, next_address
-
-MIB = 1 << 20
-
-
-@contextlib.contextmanager
-def volume_of(node, kind, mib):
-    path = node.dir
-    os.makedirs(path, exist_ok=True)
-    source = ["-t", "tmpfs", "-o", f"size={mib}M", "tmpfs"]
-    if kind == "ext4":
-        subprocess.check_output(["mkfs.ext4", "-q", path + ".img", f"{mib}M"])
-        source = ["-o", "loop", path + ".img"]
-    subprocess.check_call(["mount", *source, path])
-    try:
-        yield
-    finally:
-        subprocess.check_call(["umount", "-l", path])
+from volumes import MIB, volume_of
 
 
 def percent_full(node):

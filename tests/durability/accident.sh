@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: with default options, the delete of half of all data can be undone after a compaction and
 # a restart, on a volume that is 70 % full, as one node and as three.
-# ACCIDENT_VOLUMES has other volumes, each as TYPE:MIB:PERCENT. ext4 needs root.
+# ACCIDENT_VOLUMES has other volumes, each as TYPE:MIB:PERCENT. Any but tmpfs needs root.
 # Tier: plain
 # shellcheck source=tests/lib/mounts.sh
 . "$(dirname "$0")/../lib/mounts.sh"

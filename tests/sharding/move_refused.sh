@@ -71,11 +71,17 @@ state "$url_a" | cmp - state_a || fail "a has changed for a target with a longer
 stop KILL b
 stop KILL c
 rm -r storeb storec
-start b --disk-reserve-bytes 1PiB
-# It finds that out with its first write.
+# The free space does not show a limit on the size of files, so only the copy finds it.
+head -c 200000 /dev/zero | ask 201 -X PUT --data-binary @- "$url_a/keys/p/large"
+ulimit -S -f 64
+start b
+ulimit -S -f hard
 refused "$url_b" 'No space left'
 expect 0 places --server "$url_a"
 ! grep -q 'moves to' out || fail "the move was not given up"
+ask 204 -X DELETE "$url_a/keys/p/large"
+stop KILL b
+start b --disk-reserve-bytes 1PiB
 state "$url_a" >state_a
 refused "$url_b" 'not ready.*disk'
 state "$url_a" | cmp - state_a || fail "a has changed for a target that is full"

@@ -32,6 +32,8 @@ void ary_local_options(const struct ary_config *config, struct ary_store_options
 	out->queue_bytes_max = config->queue_bytes_max;
 	out->disk_reserve_bytes = config->disk_reserve_bytes;
 	out->rotate_bytes = config->rotate_bytes;
+	if (config->is_set[ARY_OPTION_rotate_bytes])
+		out->segment_bytes_first = 0;
 	out->compact_stale_bytes = config->compact_stale_bytes;
 	out->compact_percent = config->compact_percent;
 	out->purge_wait_ms = PURGE_WAIT_MS;

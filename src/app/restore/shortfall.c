@@ -74,7 +74,7 @@ static struct target_state inspect(const struct ary_backup_source *target)
 }
 
 /* Returns the free and reclaimable bytes of the target, the reserve included. 0: unknown. */
-static uint64_t count_obtainable(const struct target_state *state, uint64_t largest_bytes)
+static uint64_t count_reclaimable(const struct target_state *state, uint64_t largest_bytes)
 {
 	const struct ary_stats *stats = &state->stats;
 	uint64_t bytes = stats->disk_free_bytes;
@@ -128,7 +128,7 @@ enum ary_status ary_restore_shortfall_estimate(const struct ary_backup_source *t
 		return status;
 	uint64_t bytes = ary_less_u64(count_growth(&state, &footprint, has_other_keys) +
 					      stats->disk_reserve_bytes,
-				      count_obtainable(&state, footprint.largest_bytes));
+				      count_reclaimable(&state, footprint.largest_bytes));
 	bytes += MARGIN_BYTES +
 		 ary_max_u64(footprint.live_bytes_max, stats->live_bytes) / MARGIN_DIVISOR;
 	bytes += bytes / FILE_SYSTEM_DIVISOR;

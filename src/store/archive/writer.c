@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include "store/archive/writer.h"
 
+#include <errno.h>
+
 #include "base/alloc.h"
 #include "base/diag.h"
 #include "base/memory/memory.h"
@@ -9,6 +11,7 @@
 #include "log/segment.h"
 #include "store/archive/retention.h"
 #include "store/archive/table_private.h"
+#include "store/space/quota.h"
 
 enum { BUFFER_BYTES = 1 << 20 };
 
@@ -34,35 +37,26 @@ static void drop_file(struct ary_archive_writer *writer)
 		ary_diag_failure(ARY_DIAG_WARN, "leftover_kept", &err);
 }
 
-/* Whether the free space explains a NO_SPACE. It does not show an exhausted disk quota. */
-static bool is_visibly_full(const struct ary_store *store)
-{
-	uint64_t free_bytes;
-	uint64_t total_bytes;
-	return ary_dir_space_exact(store->dir, &free_bytes, &total_bytes, NULL) == ARY_OK &&
-	       free_bytes < BUFFER_BYTES;
-}
-
 /* Handles the failure STATUS, whose cause is in ERR. A transient failure is returned, so that the
- * merge fails: NO_MEMORY, BUSY, or NO_SPACE because another program has taken the merge's room.
- * After any other failure this returns OK, and the merge continues without archiving. */
+ * merge fails: NO_MEMORY, BUSY, or NO_SPACE because of another program or a quota. After any other
+ * failure this returns OK, and the merge continues without archiving. */
 static enum ary_status abandon_file(struct ary_archive_writer *writer, enum ary_status status,
 				    const struct ary_error *err)
 {
+	bool lacks_space = status == ARY_NO_SPACE && err->os_errno != EFBIG;
 	if (status == ARY_NO_MEMORY || status == ARY_BUSY ||
-	    (status == ARY_NO_SPACE && is_visibly_full(writer->store)))
+	    (lacks_space && !ary_space_is_inexplicably_full(writer->store)))
 		return status;
 	ary_diag_failure(ARY_DIAG_WARN, "history_not_kept", err);
 	drop_file(writer);
 	ary_buf_release(&writer->buffer);
 	writer->is_archiving = false;
 	writer->has_lost = true;
-	writer->reason = status == ARY_NO_SPACE ? ARY_EARLY_DROP_FREE_SPACE
-						: ARY_EARLY_DROP_WRITE_FAILED;
-	if (status != ARY_NO_SPACE)
+	writer->reason = lacks_space ? ARY_EARLY_DROP_FREE_SPACE : ARY_EARLY_DROP_WRITE_FAILED;
+	if (!lacks_space)
 		return ARY_OK;
-	/* A quota is used up, so remove the whole archive: the merge needs the space, and the gap
-	 * that this failure leaves in the history makes the older files useless. */
+	/* Remove the whole archive: refused writes need this merge, and the gap that this failure
+	 * leaves in the history makes the older files useless. */
 	ary_archive_early_drop(writer->store, ary_archive_table_newest(writer->store),
 			       writer->reason);
 	(void)ary_archive_clear(writer->store, NULL);

@@ -11,7 +11,7 @@
 #include "store/core/expiry.h"
 #include "store/core/hooks.h"
 #include "store/core/visibility.h"
-#include "store/space/space.h"
+#include "store/space/quota.h"
 
 /* ---- Segment rotation ----
  * The next segment's file is created, and the directory synced, before the active segment is
@@ -83,7 +83,7 @@ static enum ary_status put_seal(struct ary_store *store, struct ary_append *appe
 /* Whether a segment of BYTES bytes has reached the size for rotation. */
 static bool is_full(const struct ary_store *store, uint64_t bytes)
 {
-	return bytes >= ary_min_u64(store->options.rotate_bytes, ary_space_segment_bytes(store));
+	return bytes >= ary_min_u64(store->options.rotate_bytes, ary_space_rotate_bytes(store));
 }
 
 void ary_append_rotate(struct ary_store *store)
@@ -439,6 +439,28 @@ static void set_file_end(struct ary_store *store, const struct ary_append *appen
 		ary_segment_preallocate(segment, (size_t)bytes_to_preallocate(store));
 }
 
+/* Values of at most this size may take the space of a ballast that they have released. */
+enum { SMALL_VALUES_BYTES = 4096 };
+
+/* Rolls back the write of LINES, which has failed with STATUS. If the ballast had the space, tries
+ * once more, unless LINES are values that a quota has no space for. */
+static enum ary_status recover_write(struct ary_store *store, const struct ary_append *append,
+				     struct ary_bytes lines, enum ary_status status,
+				     struct ary_error *err)
+{
+	struct ary_segment *segment = append->active->segment;
+	/* On btrfs, even a truncation needs space. */
+	uint64_t released_bytes = status == ARY_NO_SPACE ? ary_space_release_ballast(store) : 0;
+	status = ary_segment_roll_back(segment, status, err);
+	if (status != ARY_NO_SPACE)
+		return status;
+	ary_space_note_failure(store, lines.size, released_bytes);
+	bool should_retry = atomic_load(&store->is_follower) || !ary_space_has_quota(store) ||
+			    append->data_bytes - append->tombstone_bytes <= SMALL_VALUES_BYTES;
+	return released_bytes > 0 && should_retry ? ary_segment_append(segment, lines, err)
+						  : status;
+}
+
 static inline enum ary_status write_lines(struct ary_store *store, const struct ary_append *append,
 					  struct ary_bytes lines, struct ary_error *err)
 {
@@ -446,7 +468,9 @@ static inline enum ary_status write_lines(struct ary_store *store, const struct 
 	/* The locations of the group's records were computed from this segment and offset. */
 	ARY_CHECK(append->active == committer->active && !append->active->sealed);
 	ARY_CHECK(append->offset == ary_segment_bytes(append->active->segment));
-	enum ary_status status = ary_segment_append(append->active->segment, lines, err);
+	enum ary_status status = ary_segment_write(append->active->segment, lines, err);
+	if (status != ARY_OK)
+		status = recover_write(store, append, lines, status, err);
 	if (status != ARY_OK) {
 		/* A full disk may have room again later. Any other error may mean a failing
 		 * disk. */

@@ -339,8 +339,9 @@ static bool commit(struct ary_store *store, struct ary_write *writes)
 	 * clients' writes alone may fit. */
 	if (status == ARY_NO_SPACE && had_expires && writes != NULL)
 		status = ary_group_try(store, writes, &had_expires, &err);
-	while (status == ARY_NO_SPACE && writes != NULL &&
-	       ary_space_reclaim_after_failure(store, any_uses_reserve(store, writes)))
+	for (int i = 0; i < ARY_SPACE_RETRIES_MAX && status == ARY_NO_SPACE && writes != NULL &&
+			ary_space_reclaim_after_failure(store, any_uses_reserve(store, writes));
+	     i++)
 		status = ary_group_try(store, writes, &had_expires, &err);
 	if (writes == NULL && atomic_load(&store->counters.expired) == expired)
 		ary_expire_back_off(store);

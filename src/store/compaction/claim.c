@@ -7,6 +7,7 @@
 #include "store/archive/retention.h"
 #include "store/commit/commit.h"
 #include "store/space/admission.h"
+#include "store/space/quota.h"
 #include "store/space/retired.h"
 
 /* Added to the bytes that an error asks for, because file systems need some for themselves. */
@@ -32,7 +33,7 @@ enum ary_status ary_claim_refuse(uint64_t lacking_bytes, uint64_t history_bytes,
 
 uint64_t ary_claim_bytes_max(struct ary_store *store)
 {
-	return ary_space_free_bytes(store, ARY_SPACE_FOR_MERGES) + ary_archive_count_bytes(store) +
+	return ary_space_free_bytes(store, ARY_SPACE_FOR_MERGES) + ary_space_count_history(store) +
 	       ary_retired_bytes(store);
 }
 
@@ -114,14 +115,17 @@ enum ary_status ary_claim_begin(struct ary_store *store, const struct ary_merge 
 
 static void end(struct ary_store *store, struct ary_job *job)
 {
-	(void)job;
+	const uint64_t *refused_bytes = job->context;
 	ary_space_end_claim(store);
+	if (*refused_bytes > 0)
+		ary_space_note_failure(store, *refused_bytes, 0);
 }
 
 /* Useless archive files are removed first, so that stalled writes find their space. */
-void ary_claim_end(struct ary_store *store)
+void ary_claim_end(struct ary_store *store, const struct ary_merge *merge, enum ary_status status)
 {
-	struct ary_job job = {.run = end};
+	uint64_t bytes = status == ARY_NO_SPACE ? merge->kept_bytes + merge->stale_bytes : 0;
+	struct ary_job job = {.run = end, .context = &bytes};
 	if (!atomic_load(&store->read_only))
 		ary_archive_trim(store);
 	ary_space_precount(store);

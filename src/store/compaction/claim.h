@@ -27,7 +27,8 @@ ARY_MUST_CHECK enum ary_status ary_claim_begin(struct ary_store *store,
 					       struct ary_archive_writer *archive,
 					       struct ary_error *err);
 
-void ary_claim_end(struct ary_store *store);
+/* Ends the claim of MERGE, whose result is STATUS. */
+void ary_claim_end(struct ary_store *store, const struct ary_merge *merge, enum ary_status status);
 
 /* Fails with NO_SPACE, and says that a merge needs LACKING_BYTES more, and the space to archive
  * HISTORY_BYTES. */

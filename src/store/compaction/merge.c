@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include "store/compaction/merge.h"
 
+#include <errno.h>
+
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/diag.h"
@@ -52,11 +54,13 @@ static uint64_t newest_number(const struct work *work)
 	return ary_segment_number(work->merge->inputs[work->merge->count - 1]->segment);
 }
 
-/* Maps UNCERTAIN to IO. After a failed write the output's contents are unknown, but the store does
- * not depend on them yet. */
-static enum ary_status output_failure(enum ary_status status)
+/* Maps UNCERTAIN to its cause. After a failed write the output's contents are unknown, but the
+ * store does not depend on them yet. */
+static enum ary_status output_failure(enum ary_status status, const struct ary_error *err)
 {
-	return status == ARY_UNCERTAIN ? ARY_IO : status;
+	if (status != ARY_UNCERTAIN)
+		return status;
+	return err->os_errno == ENOSPC || err->os_errno == EDQUOT ? ARY_NO_SPACE : ARY_IO;
 }
 
 static enum ary_status append(struct work *work, struct ary_bytes lines, struct ary_error *err)
@@ -68,7 +72,7 @@ static enum ary_status append(struct work *work, struct ary_bytes lines, struct 
 		status = ary_file_write_back(ary_segment_file(work->output), offset, bytes, err);
 	work->write_failed = status != ARY_OK;
 	if (status != ARY_OK)
-		return output_failure(status);
+		return output_failure(status, err);
 	atomic_fetch_add_explicit(&work->store->compactor->written_bytes, bytes,
 				  memory_order_relaxed);
 	ary_pacer_throttle(work->store, &work->store->compactor->pacer, bytes);
@@ -254,7 +258,7 @@ static enum ary_status copy_segment(struct work *work, struct ary_segment_entry 
 static enum ary_status flush_and_sync(struct work *work, struct ary_error *err)
 {
 	enum ary_status status = flush(work, err);
-	return status == ARY_OK ? output_failure(ary_segment_sync(work->output, err)) : status;
+	return status == ARY_OK ? output_failure(ary_segment_sync(work->output, err), err) : status;
 }
 
 /* Writes all of the output except its Seal, and makes it durable. */
@@ -419,6 +423,6 @@ enum ary_status ary_merge_run(struct ary_store *store, const struct ary_merge *m
 	ary_segment_unref(work.output);
 	ary_buf_release(&work.buffer);
 	if (has_claim)
-		ary_claim_end(store);
+		ary_claim_end(store, merge, status);
 	return status;
 }

@@ -19,6 +19,7 @@
 #include "store/core/hooks.h"
 #include "store/core/rate_limit.h"
 #include "store/space/admission.h"
+#include "store/space/quota.h"
 
 /* An automatic compaction rewrites a segment if `compact_percent` of it is stale. For a compaction
  * that a client requests, that threshold is divided by this number. */
@@ -30,6 +31,9 @@ enum { INPUT_DIVISOR = 2 };
 
 /* No write stalls for a gain below this fraction of `disk_reserve_bytes`, within these bounds. */
 enum { GAIN_DIVISOR = 8, GAIN_BYTES_MIN = 4 << 10, GAIN_BYTES_MAX = 1 << 20 };
+
+/* The control records of a merge that drops nothing may still shrink by this much. */
+enum { NOISE_BYTES = 32 };
 
 /* An urgent merge waits this long until no reader has a reference to its inputs. */
 enum { READERS_MS_MAX = 100 };
@@ -70,7 +74,7 @@ static struct ary_picker_limits limits_of(const struct run *run)
 		.bytes_max = ary_min_u64(store->options.merge_bytes_max,
 					 atomic_load(&store->compactor->merge_bytes_max)),
 		.free_bytes = run->free_bytes,
-		.output_bytes_max = ary_space_segment_bytes(store),
+		.output_bytes_max = ary_space_rotate_bytes(store),
 	};
 }
 
@@ -180,6 +184,7 @@ static void choose(struct ary_store *store, struct ary_job *job)
 	ARY_DCHECK(ary_audit_segments(store));
 	ARY_DCHECK(ary_audit_live_bytes(store));
 	ary_space_take_precount(store);
+	ary_space_probe_for_merges(store);
 	uint64_t bytes = ary_space_lacking_bytes(store);
 	run->free_bytes = ary_claim_bytes_max(store);
 	bool helps = bytes > 0 && ary_compaction_run_count_gain(store, run->free_bytes) >= bytes;
@@ -188,8 +193,9 @@ static void choose(struct ary_store *store, struct ary_job *job)
 		run->outcome->level = ARY_SPACE_STALLED;
 	if (picks_active(run))
 		run->status = ary_append_seal(store, run->err);
-	while (run->status == ARY_NO_SPACE && run->is_urgent &&
-	       ary_space_reclaim_after_failure(store, true))
+	for (int i = 0; i < ARY_SPACE_RETRIES_MAX && run->status == ARY_NO_SPACE &&
+			run->is_urgent && ary_space_reclaim_after_failure(store, true);
+	     i++)
 		run->status = ary_append_seal(store, run->err);
 	/* The merged segments will state that they reflect all writes up to `run->seq`. So use the
 	 * seq of the last stored record, not the store's seq counter. The counter may be higher,
@@ -265,8 +271,9 @@ static enum ary_status run_merge(struct run *run, const struct ary_merge *merge,
 		run->outcome->postponed_segments += merge->count;
 	else
 		run->outcome->has_tried = true;
-	if (status == ARY_OK && atomic_load(&compactor->scanned_bytes) - scanned_bytes >
-					atomic_load(&compactor->written_bytes) - written_bytes)
+	if (status == ARY_OK &&
+	    atomic_load(&compactor->scanned_bytes) - scanned_bytes >
+		    atomic_load(&compactor->written_bytes) - written_bytes + NOISE_BYTES)
 		run->outcome->has_shrunk = true;
 	return status;
 }
@@ -350,6 +357,11 @@ static enum ary_status run_passes(struct run *run, struct ary_error *err)
 	bool should_continue;
 	do {
 		status = run_pass(run, err);
+		/* The failure has measured the quota, so the next pick fits. */
+		if (status == ARY_NO_SPACE && ary_space_has_quota(run->store)) {
+			release(run);
+			status = run_pass(run, err);
+		}
 		/* This pass may have made room for a segment that was too large for the disk.
 		 * Repeat only while the number of such segments falls. Otherwise the loop might
 		 * never end, because new writes make other segments worth a merge. */

@@ -136,8 +136,11 @@ void ary_trigger_note_outcome(struct ary_store *store, const struct ary_compacti
 	bool may_help = outcome->has_shrunk ||
 			(outcome->level == ARY_SPACE_STALLED && outcome->postponed_segments > 0);
 	store->compactor->futile_level = may_help ? ARY_SPACE_AMPLE : outcome->level;
-	/* Otherwise the next run would start at once, and again merge nothing. */
-	store->committer.quiet_stale_bytes = outcome->has_tried ? 0 : count_stale_bytes(store);
-	if (!outcome->has_tried)
+	/* Otherwise the next run would start at once, and again free nothing. A postponed merge
+	 * also keeps later ones from dropping their tombstones. */
+	bool is_empty = !outcome->has_tried ||
+			(outcome->postponed_segments > 0 && !outcome->has_shrunk);
+	store->committer.quiet_stale_bytes = is_empty ? count_stale_bytes(store) : 0;
+	if (is_empty)
 		ary_catch_up_note_empty_run(store);
 }

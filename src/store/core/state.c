@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include "store/core/state.h"
 
+#include <errno.h>
+
 #include "base/diag.h"
 #include "base/number.h"
 #include "log/filename.h"
@@ -46,7 +48,16 @@ static const char *advise(const struct ary_store *store, const struct ary_error 
 		       "'aryavarth help salvage' says how to get what is intact";
 	if (is_reopened(store, fault))
 		return "free disk space or memory; the node reopens the store by itself";
+	if (fault->os_errno == ENOSPC || fault->os_errno == EDQUOT)
+		return "free disk space or raise the quota, then restart";
 	return "check the disk, then restart";
+}
+
+void ary_store_log_read_only(const struct ary_store *store, const struct ary_error *fault)
+{
+	char quoted[ARY_DIAG_QUOTED_BYTES];
+	ary_diag(ARY_DIAG_ERROR, "read_only", "error=%s hint=\"no more writes are accepted; %s\"",
+		 ary_diag_quote(fault->text, quoted), advise(store, fault));
 }
 
 void ary_store_set_read_only(struct ary_store *store, const struct ary_error *err)
@@ -57,11 +68,8 @@ void ary_store_set_read_only(struct ary_store *store, const struct ary_error *er
 		store->fault = *err;
 	atomic_store(&store->read_only, true);
 	ary_mutex_unlock(&store->fault_lock);
-	char quoted[ARY_DIAG_QUOTED_BYTES];
 	if (first)
-		ary_diag(ARY_DIAG_ERROR, "read_only",
-			 "error=%s hint=\"no more writes are accepted; %s\"",
-			 ary_diag_quote(err->text, quoted), advise(store, err));
+		ary_store_log_read_only(store, err);
 }
 
 enum ary_status ary_store_sync_dir(struct ary_store *store, struct ary_dir *dir,

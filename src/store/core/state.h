@@ -309,6 +309,9 @@ struct ary_store {
  * The caller closes all three, also after a failure. */
 ARY_MUST_CHECK enum ary_status ary_store_open_dirs(struct ary_store *store, struct ary_error *err);
 
+/* Logs that FAULT has made STORE read-only. */
+void ary_store_log_read_only(const struct ary_store *store, const struct ary_error *fault);
+
 /* As ary_store_ready, but a full disk is OK. Threads: any. */
 enum ary_status ary_store_check_writable(struct ary_store *store, struct ary_error *err);
 

@@ -346,9 +346,8 @@ static bool may_build(const struct pass *pass)
 {
 	struct ary_store *store = pass->store;
 	uint64_t free_bytes;
-	uint64_t total_bytes;
 	return !atomic_load(&store->read_only) && !must_go(store) &&
-	       (ary_dir_space(store->dir, &free_bytes, &total_bytes, NULL) != ARY_OK ||
+	       (!ary_space_read(store, &free_bytes) ||
 		free_bytes >= ary_space_reserve_bytes(store) + pass->bytes / FREE_DIVISOR);
 }
 

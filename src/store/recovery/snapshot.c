@@ -103,6 +103,18 @@ static uint64_t unlisted_bytes(const struct ary_store *store, size_t count)
 	return bytes;
 }
 
+/* Whether the first COUNT segments lack SNAPSHOT only because a small store seals them early
+ * (ary_space_rotate_bytes). That must not make it write more hint files. */
+static bool are_sealed_early(const struct ary_store *store, size_t count)
+{
+	uint64_t bytes = ary_min_u64(store->options.rotate_bytes, ary_space_segment_bytes(store));
+	for (size_t i = 0; i < count; i++) {
+		if (store->segments.ordered[i]->merged && !store->segments.ordered[i]->in_snapshot)
+			return false;
+	}
+	return ary_space_rotate_bytes(store) < bytes && unlisted_bytes(store, count) < bytes;
+}
+
 static void add_segment(struct writer *writer, const struct ary_segment_entry *entry,
 			uint64_t seq_last)
 {
@@ -143,6 +155,7 @@ static void choose_segments(struct ary_store *store, struct ary_job *job)
 	 * so the table does not match the files. */
 	if (count == 0 || store->segments.broken || atomic_load(&store->read_only) ||
 	    atomic_load(&store->is_damaged) ||
+	    (!writer->is_closing && are_sealed_early(store, count)) ||
 	    !is_worth_writing(store, unlisted_bytes(store, count), writer->is_closing))
 		return;
 	writer->positions = ary_alloc(count * sizeof(*writer->positions));
@@ -383,9 +396,7 @@ static void check_space(struct writer *writer)
 	struct ary_store *store = writer->store;
 	uint64_t wanted = ary_index_memory_bytes(store->index) + ary_space_reserve_bytes(store);
 	uint64_t free_bytes;
-	uint64_t total_bytes;
-	writer->status = ary_dir_space(store->dir, &free_bytes, &total_bytes, &writer->err);
-	if (writer->status == ARY_OK && free_bytes < wanted)
+	if (ary_space_read(store, &free_bytes) && free_bytes < wanted)
 		writer->status = ary_fail(&writer->err, ARY_NO_SPACE,
 					  "no room on the disk for " ARY_FILENAME_SNAPSHOT);
 }

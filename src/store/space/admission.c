@@ -5,6 +5,7 @@
 
 #include "base/diag.h"
 #include "base/number.h"
+#include "store/space/quota.h"
 #include "store/space/retired.h"
 #include "store/space/space_private.h"
 
@@ -14,9 +15,6 @@ static const uint64_t RETRY_NS = 100000000;
 /* Writes wait this many times as long for the merge of an oversized segment. It takes longer, and
  * may never fit again if a write takes its space. */
 enum { OVERSIZED_STALL_FACTOR = 6 };
-
-/* The size of a short value's record. */
-static const uint64_t SHORT_BYTES = 4096;
 
 /* A follower's entries leave this much for its own control records, and for a new segment. */
 static const uint64_t FOLLOWER_RESERVE_BYTES = 1 << 20;
@@ -54,6 +52,18 @@ static bool refuses(const struct ary_store *store, enum ary_space_level level)
 	return level == ARY_SPACE_FULL || (level == ARY_SPACE_STALLED && is_overdue(store));
 }
 
+/* Whether it is unknown how much a quota leaves for WANTED_BYTES, until the running merge ends. */
+static bool awaits_merge(const struct ary_store *store, uint64_t wanted_bytes)
+{
+	return ary_space_has_quota(store) && store->space->claimed_bytes > 0 &&
+	       lack_of(store, wanted_bytes) > 0 && !is_overdue(store);
+}
+
+uint64_t ary_space_count_history(struct ary_store *store)
+{
+	return ary_space_history_helps(store) ? store->callbacks.count_archive(store) : 0;
+}
+
 /* Adds to RECLAIMABLE, which has the sizes of files, what merges free if they have FREE_BYTES. */
 static struct ary_space_reclaimable add_merges(struct ary_store *store,
 					       struct ary_space_reclaimable reclaimable,
@@ -69,9 +79,10 @@ static struct ary_space_reclaimable add_merges(struct ary_store *store,
 static enum ary_space_level judge(struct ary_store *store, uint64_t wanted_bytes)
 {
 	struct ary_space *space = store->space;
+	ary_space_probe_for(store, wanted_bytes);
 	if (lack_of(store, wanted_bytes) > 0 && space->reclaimable.merge_bytes == UINT64_MAX) {
 		/* This order misses no file that is being removed. */
-		const struct ary_space_reclaimable files = {store->callbacks.count_archive(store),
+		const struct ary_space_reclaimable files = {ary_space_count_history(store),
 							    ary_retired_bytes(store)};
 		ary_space_measure(store);
 		space->reclaimable =
@@ -86,7 +97,8 @@ static enum ary_space_level judge(struct ary_store *store, uint64_t wanted_bytes
 static enum ary_space_level ask(struct ary_store *store, uint64_t wanted_bytes, uint64_t free_bytes,
 				uint64_t refused_ms)
 {
-	struct ary_space_reclaimable reclaimable = {store->archived_bytes + store->key_index_bytes,
+	uint64_t history_bytes = ary_space_history_helps(store) ? store->archived_bytes : 0;
+	struct ary_space_reclaimable reclaimable = {history_bytes + store->key_index_bytes,
 						    ary_retired_bytes(store)};
 	if (wanted_bytes > free_bytes)
 		reclaimable = add_merges(store, reclaimable, free_bytes);
@@ -98,11 +110,12 @@ static enum ary_space_level ask(struct ary_store *store, uint64_t wanted_bytes, 
 
 enum ary_space_level ary_space_ask(struct ary_store *store)
 {
-	uint64_t free_bytes, total_bytes;
-	if (ary_dir_space(store->dir, &free_bytes, &total_bytes, NULL) != ARY_OK)
+	uint64_t free_bytes;
+	if (!ary_space_read(store, &free_bytes))
 		return store->space->level;
 	free_bytes += store->space->claimed_bytes;
-	return ask(store, SHORT_BYTES + ary_space_reserve_at(store, free_bytes), free_bytes, 0);
+	return ask(store, ARY_SPACE_SHORT_BYTES + ary_space_reserve_at(store, free_bytes),
+		   free_bytes, 0);
 }
 
 enum ary_space_level ary_space_ask_cached(struct ary_store *store)
@@ -110,7 +123,7 @@ enum ary_space_level ary_space_ask_cached(struct ary_store *store)
 	const struct ary_space *space = store->space;
 	ary_space_refresh(store, now_ns(store));
 	if (!atomic_load(&store->is_follower))
-		return ask(store, wanted_for(store, SHORT_BYTES), space->free_bytes, 0);
+		return ask(store, wanted_for(store, ARY_SPACE_SHORT_BYTES), space->free_bytes, 0);
 	return ask(store, space->refused_bytes + FOLLOWER_RESERVE_BYTES, space->free_bytes,
 		   UINT64_MAX);
 }
@@ -137,9 +150,10 @@ static void drop_key_indexes(struct ary_store *store, enum ary_space_level level
 /* Removes the oldest archive files that have BYTES together. Returns whether there were such. */
 static bool yield_archive(struct ary_store *store, uint64_t bytes)
 {
-	if (!ary_space_yields(ARY_SPACE_TIGHT, ARY_SPACE_HISTORY, true) ||
+	if (!ary_space_yields(ARY_SPACE_TIGHT, ARY_SPACE_HISTORY, ary_space_history_helps(store)) ||
 	    !store->callbacks.yield_archive(store, bytes))
 		return false;
+	ary_space_note_freed(store, bytes);
 	ary_space_recount(store);
 	return true;
 }
@@ -187,13 +201,21 @@ static uint64_t find_wanted(struct ary_store *store, uint64_t bytes, uint64_t re
 {
 	uint64_t merge_bytes = ary_space_reserve(store, ARY_SPACE_FOR_DELETES, bytes);
 	uint64_t wanted_bytes = bytes + ary_max_u64(reserve_bytes, merge_bytes);
-	uint64_t more_bytes = store->space->oversized.fitting_bytes;
-	if (more_bytes == 0 || is_overdue(store))
+	const struct ary_space_oversized *oversized = &store->space->oversized;
+	/* Deletes only make later merges easier, and must not cost their own history. */
+	bool is_delete = reserve_bytes == ary_space_reserve(store, ARY_SPACE_FOR_MERGES, 0);
+	if (oversized->largest_bytes == 0 || is_delete || is_overdue(store))
 		return wanted_bytes;
-	more_bytes += bytes + 2 * ary_space_reserve(store, ARY_SPACE_FOR_MERGES, 0);
-	return more_bytes > wanted_bytes && judge(store, more_bytes) == ARY_SPACE_STALLED
-		       ? more_bytes
-		       : wanted_bytes;
+	/* Merges of other segments may make the next one fit. */
+	const uint64_t kept[] = {oversized->largest_bytes, oversized->next_bytes,
+				 oversized->fitting_bytes};
+	for (size_t i = 0; i < sizeof(kept) / sizeof(kept[0]); i++) {
+		uint64_t more_bytes = bytes + kept[i] +
+				      2 * ary_space_reserve(store, ARY_SPACE_FOR_MERGES, 0);
+		if (more_bytes > wanted_bytes && judge(store, more_bytes) == ARY_SPACE_STALLED)
+			return more_bytes;
+	}
+	return wanted_bytes;
 }
 
 /* Frees the space for BYTES, which leave RESERVE_BYTES. The space for a merge need not be free, as
@@ -203,6 +225,8 @@ static enum ary_status admit(struct ary_store *store, uint64_t bytes, uint64_t r
 {
 	struct ary_space *space = store->space;
 	uint64_t wanted_bytes = find_wanted(store, bytes, reserve_bytes);
+	if (awaits_merge(store, wanted_bytes))
+		return stall(store, err);
 	if (judge(store, wanted_bytes) == ARY_SPACE_STALLED)
 		ary_space_revoke_pins(store, ARY_SPACE_STALLED);
 	if (judge(store, wanted_bytes) == ARY_SPACE_STALLED) {
@@ -230,7 +254,12 @@ enum ary_status ary_space_admit(struct ary_store *store, uint64_t bytes, bool ha
 {
 	enum ary_space_user user = has_values ? ARY_SPACE_FOR_VALUES : ARY_SPACE_FOR_MERGES;
 	enum ary_status status = admit(store, bytes, ary_space_reserve(store, user, bytes), err);
-	return status == ARY_NO_SPACE ? ARY_OK : status;
+	if (status != ARY_OK && status != ARY_NO_SPACE)
+		return status;
+	return ary_space_adjust_ballast(store, bytes, has_values || !ary_space_has_quota(store))
+		       ? ARY_OK
+		       : ary_fail(err, ARY_NO_SPACE,
+				  "the disk quota leaves only the reserve for deletes");
 }
 
 uint64_t ary_space_retry_ns(const struct ary_store *store)
@@ -242,42 +271,48 @@ bool ary_space_admit_entries(struct ary_store *store, uint64_t bytes)
 {
 	ary_space_refresh(store, now_ns(store));
 	enum ary_status status = admit(store, bytes, FOLLOWER_RESERVE_BYTES, NULL);
+	if (status == ARY_OK && !ary_space_adjust_ballast(store, bytes, true))
+		status = admit(store, bytes, FOLLOWER_RESERVE_BYTES, NULL);
 	store->space->refused_bytes = status == ARY_NO_SPACE ? bytes : 0;
 	if (status == ARY_NO_SPACE)
 		ary_space_note_refusal(store);
 	return status == ARY_OK;
 }
 
-/* The free space does not show an exhausted disk quota. So one file yields at a time, until twice
- * the failed append would fit. If appends still fail, history is not what they lack. */
+/* For a failure that neither the free space nor a probe explains, one file yields at a time. If
+ * appends still fail, history is not what they lack. */
 static bool yield_on_trial(struct ary_store *store)
 {
-	struct ary_space *space = store->space;
-	uint64_t bytes = ary_max_u64(store->committer.lines.size, 1);
-	uint64_t archive_bytes = store->callbacks.count_archive(store);
-	if (space->appended_bytes >= space->trial_end_bytes)
-		space->trial_bytes = 0;
-	if (space->trial_bytes >
-		    2 * bytes + SHORT_BYTES + ary_space_reserve(store, ARY_SPACE_FOR_MERGES, 0) ||
+	struct ary_space_quota *quota = &store->space->quota;
+	uint64_t bytes = ary_space_count_history(store);
+	if (quota->trial_bytes >
+		    ARY_SPACE_SHORT_BYTES + ary_space_reserve(store, ARY_SPACE_FOR_MERGES, 0) ||
 	    !yield_archive(store, 1))
 		return false;
-	space->trial_bytes += ary_less_u64(archive_bytes, atomic_load(&store->archived_bytes));
-	space->trial_end_bytes = space->appended_bytes + bytes;
+	quota->trial_bytes += ary_less_u64(bytes, store->archived_bytes);
 	return true;
 }
 
 bool ary_space_reclaim_after_failure(struct ary_store *store, bool may_use_reserve)
 {
-	ary_space_recount(store);
-	uint64_t bytes =
-		lack_of(store, may_use_reserve ? SHORT_BYTES : wanted_for(store, SHORT_BYTES));
-	return bytes > 0 ? yield_archive(store, bytes) : yield_on_trial(store);
+	uint64_t released_bytes = ary_space_release_ballast(store);
+	if (!ary_space_has_quota(store) || released_bytes > 0)
+		ary_space_note_failure(store, 0, released_bytes);
+	bool has_quota = ary_space_has_quota(store);
+	/* The next attempt is judged by the quota. */
+	if (has_quota && (!may_use_reserve || store->space->claimed_bytes > 0))
+		return true;
+	uint64_t bytes = lack_of(store, may_use_reserve ? ARY_SPACE_SHORT_BYTES
+							: wanted_for(store, ARY_SPACE_SHORT_BYTES));
+	if (bytes > 0)
+		return yield_archive(store, bytes);
+	return has_quota || released_bytes > 0 || yield_on_trial(store);
 }
 
 static uint64_t lack_beyond_archive(struct ary_store *store, uint64_t wanted_bytes)
 {
 	uint64_t bytes = lack_of(store, wanted_bytes);
-	return bytes == 0 ? 0 : ary_less_u64(bytes, store->callbacks.count_archive(store));
+	return bytes == 0 ? 0 : ary_less_u64(bytes, ary_space_count_history(store));
 }
 
 /* A stalled write comes first: merges may free enough for a delete, but not for a value. */
@@ -286,7 +321,7 @@ uint64_t ary_space_lacking_bytes(struct ary_store *store)
 	uint64_t bytes = lack_beyond_archive(store, store->space->wanted_bytes);
 	if (bytes > 0 || store->space->level != ARY_SPACE_FULL)
 		return bytes;
-	return lack_beyond_archive(store, wanted_for(store, SHORT_BYTES));
+	return lack_beyond_archive(store, wanted_for(store, ARY_SPACE_SHORT_BYTES));
 }
 
 void ary_space_note_compacted(struct ary_store *store)
@@ -300,7 +335,8 @@ void ary_space_note_compacted(struct ary_store *store)
 
 enum ary_status ary_space_check(struct ary_store *store, uint64_t bytes, struct ary_error *err)
 {
-	if (!refuses(store, judge(store, wanted_for(store, bytes))))
+	uint64_t wanted_bytes = wanted_for(store, bytes);
+	if (awaits_merge(store, wanted_bytes) || !refuses(store, judge(store, wanted_bytes)))
 		return ARY_OK;
 	drop_key_indexes(store, ARY_SPACE_FULL);
 	if (!refuses(store, judge(store, wanted_for(store, bytes))))
@@ -316,7 +352,7 @@ enum ary_status ary_space_check_upload(struct ary_store *store, uint64_t bytes,
 {
 	const struct ary_space_reclaimable *reclaimable = &store->space->reclaimable;
 	uint64_t wanted_bytes = wanted_for(store, bytes);
-	if (judge(store, wanted_bytes) != ARY_SPACE_FULL)
+	if (awaits_merge(store, wanted_bytes) || judge(store, wanted_bytes) != ARY_SPACE_FULL)
 		return ARY_OK;
 	return ary_fail(err, ARY_NO_SPACE,
 			"the value needs at least %" PRIu64
@@ -352,7 +388,9 @@ void ary_space_note_stored(struct ary_store *store)
 
 bool ary_space_needs_review(const struct ary_store *store)
 {
-	return store->space->refused_ns != 0;
+	return store->space->refused_ns != 0 ||
+	       (ary_space_has_quota(store) &&
+		lack_of(store, wanted_for(store, ARY_SPACE_SHORT_BYTES)) > 0);
 }
 
 /* A nearly full disk accepts short values and refuses long ones. So that the level does not flap,
@@ -363,6 +401,9 @@ void ary_space_review(struct ary_store *store)
 	uint64_t refused_ms = ary_less_u64(now_ns(store), space->refused_ns) / 1000000;
 	ary_space_refresh(store, now_ns(store));
 	uint64_t wanted_bytes = wanted_for(store, store->options.batch_bytes_max);
+	ary_space_probe_for(store, wanted_bytes);
+	if (space->refused_ns == 0)
+		return;
 	if (ask(store, wanted_bytes, space->free_bytes, refused_ms) != ARY_SPACE_FULL)
 		ary_space_note_stored(store);
 	if (space->level == ARY_SPACE_FULL || refused_ms < ARY_SPACE_FULL_MS)

@@ -31,6 +31,7 @@ ARY_MUST_CHECK enum ary_status ary_space_check_upload(struct ary_store *store, u
 
 /* Frees the space for a group of BYTES, as far as possible.
  * WOULD_BLOCK: the group must stall, and try again at ary_space_retry_ns.
+ * NO_SPACE: a disk quota was found; see ary_space_reclaim_after_failure.
  * BUSY: writes have stalled for `stall_ms`, and no merge has ended meanwhile. */
 ARY_MUST_CHECK enum ary_status ary_space_admit(struct ary_store *store, uint64_t bytes,
 					       bool has_values, struct ary_error *err);
@@ -39,9 +40,14 @@ uint64_t ary_space_retry_ns(const struct ary_store *store);
 /* As ary_space_admit, for the leader's entries. Returns whether a follower may append them now. */
 bool ary_space_admit_entries(struct ary_store *store, uint64_t bytes);
 
-/* Call this when the system has refused an append for lack of space. Returns whether something has
- * yielded, so that another attempt may succeed. MAY_USE_RESERVE: for a delete or a Seal. */
+/* Call this when the system has refused an append for lack of space. Returns whether another
+ * attempt may succeed, of at most ARY_SPACE_RETRIES_MAX. MAY_USE_RESERVE: for a delete or a
+ * Seal. */
 bool ary_space_reclaim_after_failure(struct ary_store *store, bool may_use_reserve);
+enum { ARY_SPACE_RETRIES_MAX = 8 };
+
+/* Returns how much of the archive is reclaimable. */
+uint64_t ary_space_count_history(struct ary_store *store);
 
 /* Call this when writes at LEVEL need the space that slow readers hold (retired.h). */
 void ary_space_revoke_pins(struct ary_store *store, enum ary_space_level level);
@@ -55,7 +61,7 @@ void ary_space_note_compacted(struct ary_store *store);
 void ary_space_note_refusal(struct ary_store *store);
 void ary_space_note_stored(struct ary_store *store);
 
-/* After a refusal, ary_space_review is due every ARY_SPACE_FULL_MS, until the disk is not full. */
+/* After a refusal, and at the end of a quota, ary_space_review is due every ARY_SPACE_FULL_MS. */
 bool ary_space_needs_review(const struct ary_store *store);
 void ary_space_review(struct ary_store *store);
 

@@ -6,12 +6,14 @@
  * Each value that is written while less is free adds twice its size to a *debt*, so the free space
  * returns to the tenth. The archive pays once the debt covers all that is missing, or has the size
  * of a segment. So deletes cost no history, and neither do a few writes while another program
- * fills the disk. */
+ * fills the disk.
+ *
+ * Under a quota (quota.h) there is no such reserve, because the quota may have been raised. */
 #include "base/number.h"
+#include "store/space/quota.h"
 #include "store/space/space_private.h"
 
-/* Returns how much to keep free, if FREE_BYTES are free now. 0: history cannot help. */
-static uint64_t find_reserve(const struct ary_store *store, uint64_t free_bytes)
+uint64_t ary_space_history_reserve(const struct ary_store *store, uint64_t free_bytes)
 {
 	uint64_t reachable_bytes = free_bytes + atomic_load(&store->archived_bytes);
 	uint64_t bytes = store->space->total_bytes / ARY_HISTORY_RESERVE_DIVISOR;
@@ -29,7 +31,8 @@ void ary_space_note_values(struct ary_store *store, uint64_t bytes)
 {
 	struct ary_space *space = store->space;
 	uint64_t free_bytes = space->free_bytes + ary_space_reclaimable_without_history(store);
-	uint64_t reserve_bytes = find_reserve(store, free_bytes);
+	uint64_t reserve_bytes =
+		ary_space_has_quota(store) ? 0 : ary_space_history_reserve(store, free_bytes);
 	uint64_t missing = ary_less_u64(reserve_bytes, free_bytes);
 	uint64_t debt = ary_min_u64(atomic_load(&space->debt_bytes) + 2 * bytes, missing);
 	atomic_store_explicit(&space->debt_bytes, debt, memory_order_relaxed);
@@ -43,8 +46,7 @@ uint64_t ary_space_take_debt(struct ary_store *store)
 {
 	uint64_t free_bytes, total_bytes;
 	uint64_t reserve_bytes = atomic_exchange(&store->space->due_reserve_bytes, 0);
-	if (reserve_bytes == 0 ||
-	    ary_dir_space_exact(store->dir, &free_bytes, &total_bytes, NULL) != ARY_OK)
+	if (reserve_bytes == 0 || !ary_space_read_volume(store, true, &free_bytes, &total_bytes))
 		return 0;
 	return ary_min_u64(atomic_exchange(&store->space->debt_bytes, 0),
 			   ary_less_u64(reserve_bytes, free_bytes));

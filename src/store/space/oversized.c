@@ -26,7 +26,7 @@ static uint64_t merge_bytes_max(const struct ary_store *store)
 
 struct ary_space_oversized ary_space_find_oversized(const struct ary_store *store)
 {
-	struct ary_space_oversized found = {0, 0, 0};
+	struct ary_space_oversized found = {.largest_bytes = 0};
 	uint64_t bytes_max = merge_bytes_max(store);
 	/* Without a reserve, nothing is kept for any merge. */
 	if (ary_space_reserve(store, ARY_SPACE_FOR_DELETES, 0) == 0)
@@ -37,10 +37,11 @@ struct ary_space_oversized ary_space_find_oversized(const struct ary_store *stor
 		uint64_t kept_bytes = kept_bytes_of(entry);
 		if (!ary_space_is_oversized(store, kept_bytes))
 			continue;
-		if (kept_bytes > bytes_max)
-			found.unfit_bytes = ary_max_u64(found.unfit_bytes, kept_bytes);
-		else
+		found.largest_bytes = ary_max_u64(found.largest_bytes, kept_bytes);
+		if (kept_bytes <= bytes_max)
 			found.fitting_bytes = ary_max_u64(found.fitting_bytes, kept_bytes);
+		else if (found.next_bytes == 0 || kept_bytes < found.next_bytes)
+			found.next_bytes = kept_bytes;
 		if (bytes - kept_bytes >= bytes / 100 * store->options.compact_percent)
 			found.due_bytes = ary_max_u64(found.due_bytes, bytes);
 	}
@@ -49,13 +50,13 @@ struct ary_space_oversized ary_space_find_oversized(const struct ary_store *stor
 
 void ary_space_check_oversized(struct ary_store *store)
 {
-	uint64_t free_bytes, total_bytes;
-	if (ary_dir_space(store->dir, &free_bytes, &total_bytes, NULL) != ARY_OK ||
+	uint64_t free_bytes;
+	if (!ary_space_read(store, &free_bytes) ||
 	    free_bytes >= store->space->largest_bytes + store->options.disk_reserve_bytes)
 		return;
 	(void)store->callbacks.count_archive(store);
 	ary_space_measure(store);
-	uint64_t kept_bytes = store->space->oversized.unfit_bytes;
+	uint64_t kept_bytes = store->space->oversized.largest_bytes;
 	uint64_t bytes = merge_bytes_max(store);
 	bytes += store->callbacks.count_reclaimable(store, bytes);
 	/* The option's reserve on top lets overwrites go on between the merges. */

@@ -5,6 +5,8 @@
 
 #include "base/alloc.h"
 #include "base/number.h"
+#include "log/filename.h"
+#include "store/space/quota.h"
 #include "store/space/space_private.h"
 
 /* How long the measured free space is cached. */
@@ -23,6 +25,9 @@ static const uint64_t MISSED_BYTES_MAX = 64 << 10;
 /* A segment may have this fraction of the capacity, and always `segment_bytes_min`. */
 enum { SEGMENT_DIVISOR = 64 };
 
+/* A segment may have this fraction of the store, and so of a quota that the store has filled. */
+enum { GROWTH_DIVISOR = 16 };
+
 /* A merge leaves this fraction of `disk_reserve_bytes`, and at most MERGE_RESERVE_BYTES_MAX. */
 enum { MERGE_RESERVE_DIVISOR = 32, MERGE_RESERVE_BYTES_MAX = 256 << 10 };
 
@@ -36,6 +41,7 @@ struct ary_space *ary_space_create(void)
 
 void ary_space_destroy(struct ary_space *space)
 {
+	(void)ary_file_close(space->quota.ballast, NULL);
 	ary_mutex_release(&space->retired_lock);
 	free(space);
 }
@@ -47,10 +53,14 @@ enum ary_space_level ary_space_level(const struct ary_store *store)
 
 /* ---- Sizes that follow the volume ---- */
 
+uint64_t ary_space_store_bytes(const struct ary_store *store)
+{
+	return store->segments.bytes + store->archived_bytes + store->space->retired_bytes;
+}
+
 static uint64_t capacity_at(const struct ary_store *store, uint64_t free_bytes)
 {
-	return ary_min_u64(free_bytes, UNKNOWN_BYTES) + atomic_load(&store->segments.bytes) +
-	       atomic_load(&store->archived_bytes) + store->space->retired_bytes;
+	return ary_min_u64(free_bytes, UNKNOWN_BYTES) + ary_space_store_bytes(store);
 }
 
 uint64_t ary_space_capacity_bytes(const struct ary_store *store)
@@ -58,17 +68,32 @@ uint64_t ary_space_capacity_bytes(const struct ary_store *store)
 	return store->space->capacity_bytes;
 }
 
+static uint64_t segment_bytes_in(const struct ary_store *store, uint64_t capacity_bytes)
+{
+	uint64_t bytes = ary_space_has_quota(store) ? capacity_bytes / GROWTH_DIVISOR
+						    : capacity_bytes / SEGMENT_DIVISOR;
+	return ary_max_u64(bytes, store->options.segment_bytes_min);
+}
+
 uint64_t ary_space_segment_bytes(const struct ary_store *store)
 {
-	return ary_max_u64(store->space->capacity_bytes / SEGMENT_DIVISOR,
-			   store->options.segment_bytes_min);
+	return segment_bytes_in(store, store->space->capacity_bytes);
+}
+
+uint64_t ary_space_rotate_bytes(const struct ary_store *store)
+{
+	uint64_t bytes = ary_space_segment_bytes(store);
+	uint64_t first_bytes = store->options.segment_bytes_first;
+	if (first_bytes == 0 || !ary_space_keeps_ballast(store))
+		return bytes;
+	return ary_min_u64(bytes,
+			   ary_max_u64(first_bytes, ary_space_store_bytes(store) / GROWTH_DIVISOR));
 }
 
 /* The group that fills a segment exceeds the segment's size, and grows when it is encoded. */
 static uint64_t sealed_bytes_max(const struct ary_store *store, uint64_t capacity_bytes)
 {
-	return ary_max_u64(capacity_bytes / SEGMENT_DIVISOR, store->options.segment_bytes_min) +
-	       2 * store->options.batch_bytes_max;
+	return segment_bytes_in(store, capacity_bytes) + 2 * store->options.batch_bytes_max;
 }
 
 bool ary_space_is_oversized(const struct ary_store *store, uint64_t kept_bytes)
@@ -96,7 +121,7 @@ uint64_t ary_space_reserve(const struct ary_store *store, enum ary_space_user us
 {
 	const struct ary_segment_entry *active = store->committer.active;
 	uint64_t full_bytes =
-		ary_min_u64(ary_space_segment_bytes(store), store->options.rotate_bytes);
+		ary_min_u64(ary_space_rotate_bytes(store), store->options.rotate_bytes);
 	uint64_t active_bytes = more + (active == NULL ? 0 : atomic_load(&active->bytes));
 	return reserve_of(store, user, store->space->capacity_bytes,
 			  ary_max_u64(store->space->largest_bytes,
@@ -128,6 +153,25 @@ uint64_t ary_space_free_bytes(const struct ary_store *store, enum ary_space_user
 }
 
 /* ---- Measuring ---- */
+
+bool ary_space_read_volume(const struct ary_store *store, bool is_exact, uint64_t *free_bytes_out,
+			   uint64_t *total_bytes_out)
+{
+	if ((is_exact ? ary_dir_space_exact : ary_dir_space)(store->dir, free_bytes_out,
+							     total_bytes_out, NULL) != ARY_OK)
+		return false;
+	*free_bytes_out += store->space->quota.ballast_bytes;
+	return true;
+}
+
+bool ary_space_read(const struct ary_store *store, uint64_t *free_bytes_out)
+{
+	uint64_t total_bytes;
+	if (!ary_space_read_volume(store, false, free_bytes_out, &total_bytes))
+		return false;
+	*free_bytes_out = ary_space_within_quota(store, *free_bytes_out);
+	return true;
+}
 
 /* Some file systems (btrfs) count written bytes late, and so report too much free space. Writes
  * would then fill the reserve, and on a completely full disk neither deletes nor compaction work.
@@ -167,7 +211,7 @@ static uint64_t correct(struct ary_store *store, uint64_t free_bytes, enum preci
 	if ((precision == ESTIMATED && is_estimate_good(store, free_bytes)) ||
 	    (precision == NOT_TOO_LOW && space->exact_bytes >= free_bytes))
 		return ary_min_u64(space->exact_bytes, free_bytes);
-	if (ary_dir_space_exact(store->dir, &free_bytes, &total_bytes, NULL) == ARY_OK)
+	if (ary_space_read_volume(store, true, &free_bytes, &total_bytes))
 		space->exact_bytes = free_bytes;
 	return free_bytes;
 }
@@ -185,15 +229,17 @@ static void measure(struct ary_store *store, enum precision precision)
 	struct ary_space *space = store->space;
 	uint64_t reported_bytes = UNKNOWN_BYTES;
 	uint64_t free_bytes = UNKNOWN_BYTES;
-	if (ary_dir_space(store->dir, &reported_bytes, &space->total_bytes, NULL) == ARY_OK) {
+	if (ary_space_read_volume(store, false, &reported_bytes, &space->total_bytes)) {
 		atomic_store(&space->reported_bytes, reported_bytes);
 		free_bytes = ary_min_u64(correct(store, reported_bytes, precision), UNKNOWN_BYTES);
 	}
 	/* A loss of free space up to the claim is put down to the merge. */
-	space->free_bytes = ary_max_u64(free_bytes, ary_min_u64(space->free_bytes,
-								free_bytes + space->claimed_bytes));
+	free_bytes = ary_max_u64(free_bytes,
+				 ary_min_u64(space->free_bytes, free_bytes + space->claimed_bytes));
+	space->free_bytes = ary_space_within_quota(store, free_bytes);
 	if (space->claimed_bytes == 0)
-		space->capacity_bytes = capacity_at(store, reported_bytes);
+		space->capacity_bytes =
+			capacity_at(store, ary_space_within_quota(store, reported_bytes));
 	space->largest_bytes = find_largest(&store->segments);
 	space->oversized = ary_space_find_oversized(store);
 	space->checked_ns = ary_monotonic_ns(store->options.env);
@@ -203,6 +249,9 @@ static void measure(struct ary_store *store, enum precision precision)
 void ary_space_open(struct ary_store *store)
 {
 	store->space->largest_bytes = find_largest(&store->segments);
+	/* A power failure may have brought the name of a ballast back. */
+	if (!store->opened_read_only && ary_space_keeps_ballast(store))
+		(void)ary_dir_unlink_if_there(store->root, ARY_FILENAME_BALLAST, NULL);
 	if (store->options.scrub)
 		ary_space_check_oversized(store);
 	store->space->checked_ns = 0;
@@ -222,7 +271,7 @@ void ary_space_precount(struct ary_store *store)
 {
 	uint64_t appended_bytes = atomic_load(&store->space->appended_bytes);
 	uint64_t free_bytes, total_bytes;
-	if (ary_dir_space_exact(store->dir, &free_bytes, &total_bytes, NULL) == ARY_OK)
+	if (ary_space_read_volume(store, true, &free_bytes, &total_bytes))
 		atomic_store(&store->space->precounted_bytes,
 			     ary_min_u64(free_bytes, UNKNOWN_BYTES) + appended_bytes);
 }
@@ -250,6 +299,8 @@ void ary_space_note_appended(struct ary_store *store, uint64_t bytes)
 	atomic_fetch_add(&space->appended_bytes, bytes);
 	space->free_bytes = ary_less_u64(space->free_bytes, bytes);
 	space->exact_bytes = ary_less_u64(space->exact_bytes, bytes);
+	if (space->quota.trial_bytes > 0)
+		space->quota.trial_bytes = 0;
 	uint64_t active_bytes = ary_segment_bytes(store->committer.active->segment);
 	if (active_bytes > space->largest_bytes)
 		space->largest_bytes = active_bytes;
@@ -259,6 +310,10 @@ void ary_space_note_appended(struct ary_store *store, uint64_t bytes)
 
 void ary_space_claim(struct ary_store *store, uint64_t bytes, uint64_t gain_bytes)
 {
+	/* What a store takes of its quota is only known roughly. */
+	if (ary_space_has_quota(store))
+		(void)ary_space_release_ballast(store);
+	(void)ary_space_adjust_ballast(store, bytes, false);
 	store->space->gain_bytes = gain_bytes;
 	store->space->claimed_bytes = bytes;
 }
@@ -270,6 +325,7 @@ void ary_space_end_claim(struct ary_store *store)
 	space->gain_bytes = 0;
 	space->stalled_ns = 0;
 	space->retry_ns = 0;
+	ary_space_note_freed(store, 0);
 	ary_space_take_precount(store);
 }
 

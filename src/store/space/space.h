@@ -33,6 +33,10 @@ void ary_space_open(struct ary_store *store);
 /* The level as of the last write. Threads: any. */
 enum ary_space_level ary_space_level(const struct ary_store *store);
 
+/* As ary_dir_space for the store's disk, but with the ballast and within the quota (quota.h).
+ * Returns whether the free space is known. Threads: any. */
+bool ary_space_read(const struct ary_store *store, uint64_t *free_bytes_out);
+
 /* Refreshes the cached figures, unless they are still fresh at NOW_NS. */
 void ary_space_refresh(struct ary_store *store, uint64_t now_ns);
 
@@ -54,6 +58,10 @@ uint64_t ary_space_capacity_bytes(const struct ary_store *store);
 uint64_t ary_space_segment_bytes(const struct ary_store *store);
 uint64_t ary_space_reserve_bytes(const struct ary_store *store);
 uint64_t ary_space_reported_bytes(const struct ary_store *store);
+
+/* Returns the size at which the active segment is sealed, and which merges aim at. A small store
+ * has small segments, because its ballast must be enough for a merge. Threads: any. */
+uint64_t ary_space_rotate_bytes(const struct ary_store *store);
 
 /* Returns the free space less the reserve that USER leaves. */
 uint64_t ary_space_free_bytes(const struct ary_store *store, enum ary_space_user user);

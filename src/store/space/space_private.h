@@ -6,11 +6,27 @@
 
 #include "store/space/space.h"
 
-/* The largest of the oversized segments (oversized.c); 0: there is none. */
+/* What merges of the oversized segments (oversized.c) would keep; 0: there is no such segment. */
 struct ary_space_oversized {
-	uint64_t fitting_bytes; /* that a merge keeps, of those whose merge fits */
-	uint64_t unfit_bytes;	/* the same of the others */
-	uint64_t due_bytes;	/* the whole size, of those that are worth a merge */
+	uint64_t largest_bytes;
+	uint64_t fitting_bytes; /* of the largest whose merge fits */
+	uint64_t next_bytes;	/* of the smallest whose merge does not */
+	uint64_t due_bytes;	/* the whole size of the largest that is worth a merge */
+};
+
+/* The size of a short value's record. */
+enum { ARY_SPACE_SHORT_BYTES = 4096 };
+
+/* See quota.h. */
+struct ary_space_quota {
+	_Atomic uint64_t bytes; /* how much the store's own files may take; 0: no quota is known */
+	struct ary_file *ballast; /* NULL: there is none */
+	_Atomic uint64_t ballast_bytes;
+	_Atomic bool cannot_allocate; /* the file system has no cheap way to hold space */
+	bool is_logged;
+	uint64_t probe_ns; /* when a lack of space may cause the next probe */
+	/* history that has yielded to the quota, although nothing could be written since */
+	_Atomic uint64_t trial_bytes;
 };
 
 struct ary_space {
@@ -45,10 +61,8 @@ struct ary_space {
 	uint64_t retry_ns;	     /* when a stalled group is tried again */
 	uint64_t refused_ns;	     /* the last refusal; 0: none since `disk_has_room` */
 	uint64_t refused_bytes;	     /* of the leader's last entries, if they did not fit; or 0 */
-	/* History that has yielded to failures which the free space does not explain. It has helped
-	 * once `appended_bytes` reaches `trial_end_bytes`. */
-	uint64_t trial_bytes;
-	uint64_t trial_end_bytes;
+
+	struct ary_space_quota quota;
 
 	/* ---- retired.c ---- */
 	struct ary_mutex retired_lock;
@@ -59,6 +73,10 @@ struct ary_space {
 	_Atomic uint64_t debt_bytes;
 	_Atomic uint64_t due_reserve_bytes; /* 0: the debt is not due */
 };
+
+/* As ary_dir_space or ary_dir_space_exact, but with the ballast. Threads: any. */
+bool ary_space_read_volume(const struct ary_store *store, bool is_exact, uint64_t *free_bytes_out,
+			   uint64_t *total_bytes_out);
 
 /* Refreshes the cached figures. Misses no free space that the file system reports. */
 void ary_space_measure(struct ary_store *store);
@@ -76,6 +94,24 @@ struct ary_space_oversized ary_space_find_oversized(const struct ary_store *stor
 
 /* Warns if an oversized segment cannot be merged, and says how much to free. */
 void ary_space_check_oversized(struct ary_store *store);
+
+/* Returns the size of the log, the archive and the retired segments. Threads: any. */
+uint64_t ary_space_store_bytes(const struct ary_store *store);
+
+/* Returns as much of FREE_BYTES as the quota leaves. Threads: any. */
+uint64_t ary_space_within_quota(const struct ary_store *store, uint64_t free_bytes);
+
+/* Whether STORE has a ballast, once it is large enough. Threads: any. */
+bool ary_space_keeps_ballast(const struct ary_store *store);
+
+/* Notes that a merge has ended, or that HISTORY_BYTES have yielded. */
+void ary_space_note_freed(struct ary_store *store, uint64_t history_bytes);
+
+/* False if other programs exceed the quota by so much that history yields in vain. Threads: any. */
+bool ary_space_history_helps(const struct ary_store *store);
+
+/* Returns the reserve that history leaves, if FREE_BYTES are free now. 0: history cannot help. */
+uint64_t ary_space_history_reserve(const struct ary_store *store, uint64_t free_bytes);
 
 /* Estimates, from the latest merges, how much is reclaimable at no cost of history. */
 uint64_t ary_space_reclaimable_without_history(const struct ary_store *store);

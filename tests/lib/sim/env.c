@@ -377,6 +377,40 @@ static bool fits(struct ary_file *file, uint64_t end)
 	       (file_size(file, &bytes, NULL) == ARY_OK && end <= bytes + sim_env_free_bytes(sim));
 }
 
+/* Returns the size that the quota lets FILE reach. */
+static uint64_t end_of_quota(struct ary_file *file)
+{
+	struct sim_env *sim = env_of(file->env);
+
+	if (sim->quota_bytes == 0)
+		return UINT64_MAX;
+	ary_mutex_lock(&sim->lock);
+	uint64_t end = inode_of(file)->cache.size +
+		       ary_less_u64(sim->quota_bytes, sim_disk_used_bytes(&sim->disk));
+	ary_mutex_unlock(&sim->lock);
+	return end;
+}
+
+static enum ary_status file_allocate(struct ary_file *file, uint64_t size, struct ary_error *err)
+{
+	struct sim_env *sim = env_of(file->env);
+	struct sim_call call = call_of(file, SIM_OP_TRUNCATE);
+
+	if (!sim->can_allocate)
+		return ary_fail(err, ARY_UNSUPPORTED, "cannot allocate (simulated)");
+	call.offset = size;
+	enum sim_verdict verdict = judge(sim, &call);
+	if (verdict == SIM_DO && (!fits(file, size) || size > end_of_quota(file)))
+		verdict = SIM_FAIL_SPACE;
+	if (verdict != SIM_DO)
+		return answer(verdict, call.name, err);
+	ary_mutex_lock(&sim->lock);
+	if (size > inode_of(file)->cache.size)
+		sim_inode_truncate(inode_of(file), size);
+	ary_mutex_unlock(&sim->lock);
+	return ARY_OK;
+}
+
 static enum ary_status file_write_at(struct ary_file *file, uint64_t offset, const void *data,
 				     size_t size, size_t *written_out, struct ary_error *err)
 {
@@ -388,6 +422,11 @@ static enum ary_status file_write_at(struct ary_file *file, uint64_t offset, con
 	enum sim_verdict verdict = judge(sim, &call);
 	if (verdict == SIM_DO && !fits(file, offset + size))
 		verdict = SIM_FAIL_SPACE;
+	uint64_t end = end_of_quota(file);
+	if (verdict == SIM_DO && offset + size > end) {
+		verdict = SIM_FAIL_SPACE;
+		call.short_bytes = (size_t)ary_less_u64(end, offset);
+	}
 	size_t taken = verdict == SIM_DO ? size : call.short_bytes;
 	if (verdict != SIM_SKIP) {
 		ary_mutex_lock(&sim->lock);
@@ -402,9 +441,13 @@ static enum ary_status file_truncate(struct ary_file *file, uint64_t size, struc
 {
 	struct sim_env *sim = env_of(file->env);
 	struct sim_call call = call_of(file, SIM_OP_TRUNCATE);
+	uint64_t bytes = 0;
 
 	call.offset = size;
 	enum sim_verdict verdict = judge(sim, &call);
+	if (verdict == SIM_DO && file_size(file, &bytes, NULL) == ARY_OK &&
+	    end_of_quota(file) <= bytes)
+		verdict = SIM_FAIL_SPACE;
 	if (verdict != SIM_DO)
 		return answer(verdict, call.name, err);
 	ary_mutex_lock(&sim->lock);
@@ -486,6 +529,7 @@ static const struct ary_env_ops sim_ops = {
 	.file_truncate = file_truncate,
 	.file_sync = file_sync,
 	.file_write_back = file_write_back,
+	.file_allocate = file_allocate,
 	.wall_ms = wall_ms,
 	.monotonic_ns = monotonic_ns,
 	.random = fill_random,

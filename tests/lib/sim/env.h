@@ -78,6 +78,10 @@ struct sim_env {
 	uint64_t random_state;
 	uint64_t volume_bytes; /* a write beyond this size fails; 0: there is always room */
 	_Atomic uint64_t foreign_bytes; /* what other programs take of the volume */
+	/* The files may take this much, which the free space does not show. As on btrfs, a write
+	 * beyond it may be partial, and even a truncation needs a little. 0: no quota. */
+	_Atomic uint64_t quota_bytes;
+	bool can_allocate; /* ary_file_allocate is supported; the hook sees a TRUNCATE */
 };
 
 /* Initializes SIM with an empty disk whose power can be cut, and clocks that only the test

@@ -19,8 +19,9 @@ const struct fault_row fault_rows[] = {
 	{OPERATION(dir_rename), .kind = FAULT_DIR_RENAME, .sort = FAULT_FULL, .compact = SELF},
 	{OPERATION(dir_rename), .kind = FAULT_DIR_RENAME, .sort = FAULT_BROKEN,
 	 .write = BIT(READ_ONLY), .compact = BIT(READ_ONLY), .close = BIT(READ_ONLY)},
-	/* What cannot be removed only takes space. */
-	{OPERATION(dir_unlink), .kind = FAULT_DIR_UNLINK, .open = SELF},
+	/* What cannot be removed only takes space. A merge does not give history up for a full
+	 * disk. */
+	{OPERATION(dir_unlink), .kind = FAULT_DIR_UNLINK, .open = SELF, .compact = BIT(NO_SPACE)},
 	{OPERATION(dir_lock), .kind = FAULT_DIR_LOCK, .open = SELF},
 	{OPERATION(dir_lock_shared), .kind = FAULT_DIR_LOCK_SHARED, .verify = SELF},
 	{OPERATION(dir_space), .kind = FAULT_DIR_SPACE},
@@ -57,7 +58,7 @@ const struct fault_row fault_rows[] = {
 const size_t fault_row_count = sizeof(fault_rows) / sizeof(fault_rows[0]);
 
 _Static_assert(sizeof(struct ary_env_ops) ==
-		       (FAULT_OPERATIONS + FAULT_HINTS) * sizeof(void (*)(void)),
+		       (FAULT_OPERATIONS + FAULT_OPTIONAL) * sizeof(void (*)(void)),
 	       "an operation has come to the seam, or gone: the table must say how it fails");
 
 /* While memory is out. A merge that could not be taken over ends compacting (IO). */

@@ -4,7 +4,9 @@
 #include "base/number.h"
 #include "lib/store/large.h"
 #include "lib/test.h"
+#include "store/commit/commit.h"
 #include "store/history/history.h"
+#include "store/space/quota.h"
 
 void volume_init(struct volume *volume, uint64_t bytes)
 {
@@ -13,6 +15,7 @@ void volume_init(struct volume *volume, uint64_t bytes)
 	volume->store = NULL;
 	sim_env_init(&volume->sim);
 	volume->sim.volume_bytes = bytes;
+	volume->sim.can_allocate = true;
 	ary_store_options_default(options);
 	options->env = &volume->sim.env;
 	options->path = "store";
@@ -25,6 +28,21 @@ void volume_init(struct volume *volume, uint64_t bytes)
 	options->compact_stale_bytes = bytes / 8;
 	options->preallocate_bytes = 0;
 	options->watermark_interval_ms = UINT32_MAX;
+}
+
+void volume_hide_size(struct volume *volume)
+{
+	volume->sim.quota_bytes = volume->sim.volume_bytes;
+	volume->sim.volume_bytes *= 1000;
+	volume->options.segment_bytes_first = volume->options.disk_reserve_bytes / 2;
+	volume->options.segment_bytes_min = volume->options.disk_reserve_bytes / 8;
+	volume->options.rotate_bytes = volume->sim.volume_bytes;
+}
+
+uint64_t volume_used_bytes(struct volume *volume)
+{
+	return volume->sim.volume_bytes - volume->sim.foreign_bytes -
+	       sim_env_free_bytes(&volume->sim);
 }
 
 void volume_release(struct volume *volume)
@@ -129,8 +147,16 @@ bool volume_remembers(struct volume *volume, const struct volume_change *change,
 	return true;
 }
 
+static void release_ballast(struct ary_store *store, struct ary_job *job)
+{
+	(void)job;
+	(void)ary_space_release_ballast(store);
+}
+
 void volume_leave_free(struct volume *volume, uint64_t free_bytes)
 {
+	if (volume->store != NULL && volume->sim.quota_bytes == 0)
+		ary_commit_run_job(volume->store, &(struct ary_job){.run = release_ballast});
 	uint64_t bytes = ary_less_u64(sim_env_free_bytes(&volume->sim), free_bytes);
 
 	volume_set_foreign(volume, volume->sim.foreign_bytes + bytes);

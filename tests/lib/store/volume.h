@@ -21,6 +21,12 @@ struct volume {
 void volume_init(struct volume *volume, uint64_t bytes);
 void volume_release(struct volume *volume);
 
+/* Makes the size of the volume a quota on a far larger one, before the store is opened. */
+void volume_hide_size(struct volume *volume);
+
+/* What the files take, with the ballast. */
+uint64_t volume_used_bytes(struct volume *volume);
+
 /* Closes the store if it is open, and opens it; that must work. */
 void volume_reopen(struct volume *volume);
 
@@ -40,8 +46,8 @@ enum ary_status volume_write(struct volume *volume, struct volume_change *change
  * answer must be what CHANGE has written. */
 bool volume_remembers(struct volume *volume, const struct volume_change *change, uint64_t seq);
 
-/* Lets another program take all but FREE_BYTES of the free space, or give back all but BYTES. The
- * store has forgotten its measurements and failures then. */
+/* Lets another program take all but FREE_BYTES of the free space and the ballast, or give back all
+ * but BYTES. The store has forgotten its measurements and failures then. */
 void volume_leave_free(struct volume *volume, uint64_t free_bytes);
 void volume_set_foreign(struct volume *volume, uint64_t bytes);
 

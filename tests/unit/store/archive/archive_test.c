@@ -18,6 +18,8 @@
 #include "store/archive/retention.h"
 #include "store/archive/table_private.h"
 #include "store/compaction/compactor.h"
+#include "store/commit/commit.h"
+#include "store/space/admission.h"
 #include "store/core/state.h"
 
 EACH(store_test_setup, store_test_teardown);
@@ -357,8 +359,29 @@ TEST(zero_retention_archives_nothing)
 
 /* ---- What may go wrong ---- */
 
-/* Without room for the file, a compaction is still made. It is more important. */
-TEST(enospc_on_the_archive_lets_compaction_succeed_but_drops_history)
+TEST(enospc_on_the_archive_fails_the_compaction_and_keeps_history)
+{
+	struct store_test *test = *state;
+
+	begin(test);
+	come_and_go(test, "k");
+	fault_env_fail(test->faults, (struct fault){.kind = FAULT_FILE_WRITE,
+						    .name = ARY_FILENAME_ARCHIVE_TEMPORARY,
+						    .nth = 1,
+						    .os_errno = ENOSPC});
+	assert_int_equal(store_test_compact(test).status, ARY_NO_SPACE);
+	assert_int_equal(store_test_compact(test).status, ARY_OK);
+	expect_since(test, 0, 0);
+}
+
+static void refuse_write(struct ary_store *store, struct ary_job *job)
+{
+	(void)job;
+	ary_space_note_refusal(store);
+}
+
+/* Refused writes need the compaction, and no figure says how much space is left. */
+TEST(enospc_on_the_archive_drops_history_if_writes_are_refused_despite_free_space)
 {
 	struct store_test *test = *state;
 
@@ -367,6 +390,8 @@ TEST(enospc_on_the_archive_lets_compaction_succeed_but_drops_history)
 	assert_int_equal(store_test_compact(test).status, ARY_OK);
 	expect_since(test, 0, 0);
 	uint64_t gone = come_and_go(test, "k");
+	fault_env_hold_clock(test->faults, true);
+	ary_commit_run_job(test->store, &(struct ary_job){.run = refuse_write});
 	fault_env_fail(test->faults, (struct fault){.kind = FAULT_FILE_WRITE,
 						    .name = ARY_FILENAME_ARCHIVE_TEMPORARY,
 						    .nth = 1,
@@ -389,7 +414,7 @@ TEST(enospc_on_the_archive_lets_compaction_succeed_but_drops_history)
 	expect_since(test, since, gone);
 }
 
-/* If a quota is full, the free space of the disk does not show it. */
+/* Neither the free space nor a probe explains the failure. */
 TEST(enospc_on_a_write_deletes_the_oldest_archive_file)
 {
 	struct store_test *test = *state;

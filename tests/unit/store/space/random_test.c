@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: on a volume of any size, with any fills, deletes, uploads and power cuts:
+/* Promise: on a volume of any size, with any fills, deletes, uploads, slow readers and power cuts,
+ * also under a hidden quota or with oversized segments:
  * - deletes always lead out of a full disk;
  * - no write is refused that dropping history would admit;
  * - every point-in-time read is right or "forgotten", also while `history_except` changes.
@@ -12,16 +13,19 @@
 #include <time.h>
 
 #include "base/diag.h"
+#include "base/number.h"
 #include "lib/settings.h"
 #include "lib/sim/crash.h"
 #include "lib/sim/thread_use.h"
 #include "lib/store/compaction.h"
 #include "lib/store/volume.h"
 #include "lib/test.h"
+#include "store/feed/feed.h"
+#include "store/history/history.h"
 
 enum {
 	KEYS = 4096,
-	CHANGES_MAX = 40000,
+	CHANGES_MAX = 100000,
 	STEPS = 24,
 	/* What a refusal may leave unused: the upper bound of one record, a gain that is worth no
 	 * stall, and the small files. */
@@ -46,8 +50,12 @@ static struct {
 	struct sim_disk disk;
 } cut;
 
+/* Readers that never go on. */
+static struct ary_history *slow_history;
+static struct ary_feed *slow_feed;
+
 static struct {
-	unsigned refusals, cuts, remembered, forgotten;
+	unsigned refusals, cuts, remembered, forgotten, quotas, readers, oversized;
 } seen;
 
 static uint64_t draw(uint64_t below)
@@ -73,6 +81,28 @@ static enum sim_verdict count_call(void *context, struct sim_call *call)
 	return SIM_DO;
 }
 
+static void end_readers(void)
+{
+	if (slow_history != NULL)
+		ary_history_close(slow_history);
+	ary_feed_close(slow_feed);
+	slow_history = NULL;
+	slow_feed = NULL;
+}
+
+/* The feed has one line of a full pass, which pins all later segments. */
+static void begin_readers(void)
+{
+	struct ary_feed_item item;
+	uint64_t seq = changes[change_count - 1 - draw(change_count)].seq;
+
+	end_readers();
+	assert_int_equal(ary_history_open(volume.store, NULL, &slow_history, NULL), ARY_OK);
+	slow_feed = ary_feed_open(volume.store, seq, ary_bytes_of(""), false);
+	assert_int_equal(ary_feed_next(slow_feed, &item, NULL), ARY_OK);
+	seen.readers++;
+}
+
 static void start(void)
 {
 	static const char *const lists[] = {NULL, NULL, "a/", "b/,a/1"};
@@ -89,12 +119,17 @@ static bool recover(void)
 {
 	if (!cut.has_happened)
 		return false;
+	end_readers();
 	(void)ary_store_close(volume.store, NULL);
 	volume.store = NULL;
 	sim_disk_release(&volume.sim.disk);
 	volume.sim.disk = cut.disk;
 	cut.disk = (struct sim_disk){.inode_count = 0};
 	cut.has_happened = false;
+	/* The cut may bring files back whose space was used again, which no file system does. */
+	if (volume.sim.quota_bytes > 0)
+		volume.sim.quota_bytes =
+			ary_max_u64(volume.sim.quota_bytes, volume_used_bytes(&volume));
 	seen.cuts++;
 	start();
 	return true;
@@ -132,6 +167,12 @@ static bool try_change(size_t key, uint64_t size)
 	return true;
 }
 
+static uint64_t capacity_bytes(void)
+{
+	return volume.sim.quota_bytes > 0 ? volume.sim.quota_bytes
+					  : volume.sim.volume_bytes - volume.sim.foreign_bytes;
+}
+
 static bool set(size_t key, uint64_t size)
 {
 	if (try_change(key, size))
@@ -139,7 +180,7 @@ static bool set(size_t key, uint64_t size)
 	const struct ary_stats stats = volume_stats(&volume);
 	uint64_t needed_bytes = stats.live_bytes + size * 3 / 2 + stats.disk_reserve_bytes +
 				stats.logs * CONTROL_BYTES;
-	if (volume.sim.volume_bytes - volume.sim.foreign_bytes > needed_bytes + UNUSED_BYTES_MAX)
+	if (capacity_bytes() > needed_bytes + UNUSED_BYTES_MAX)
 		fail_msg("%" PRIu64 " bytes were refused, with %" PRIu64 " free, %" PRIu64
 			 " not live, %" PRIu64 " in the archive and %" PRIu64 " segments",
 			 size, stats.disk_free_bytes, stats.log_bytes - stats.live_bytes,
@@ -161,8 +202,9 @@ static void fill(void)
 {
 	uint64_t size_max = UINT64_C(64) << draw(8);
 
-	while (set(draw_unused_key(), 1 + draw(size_max)))
-		continue;
+	/* The shortest values of all keys may fit. */
+	for (size_t i = 0; set(draw_unused_key(), 1 + draw(size_max)); i++)
+		size_max *= i == KEYS ? 8 : 1;
 }
 
 /* The keys are spread over all segments. */
@@ -186,14 +228,19 @@ static void overwrite(void)
 static void share_disk(void)
 {
 	uint64_t foreign_bytes = volume.sim.foreign_bytes;
+	uint64_t quota_bytes = volume.sim.quota_bytes;
 
 	volume.sim.recovering = true; /* no power cut: a start needs some space */
 	(void)compaction_run(volume.store, false);
 	if (recover())
 		return;
-	volume_leave_free(&volume, draw(40000));
+	if (quota_bytes > 0)
+		volume.sim.quota_bytes =
+			ary_min_u64(quota_bytes, volume_used_bytes(&volume) + draw(40000));
+	volume_leave_free(&volume, quota_bytes > 0 ? UINT64_MAX : draw(40000));
 	(void)try_change(draw(KEYS), 1 + draw(1000));
 	volume.sim.foreign_bytes = foreign_bytes;
+	volume.sim.quota_bytes = quota_bytes;
 	(void)compaction_run(volume.store, false);
 	volume_set_foreign(&volume, foreign_bytes);
 	volume.sim.recovering = false;
@@ -216,9 +263,9 @@ static void ask_history(void)
 		seen.forgotten++;
 }
 
-static void take_step(void)
+static void take_step(uint64_t size_bytes)
 {
-	switch (draw(8)) {
+	switch (draw(9)) {
 	case 0:
 		fill();
 		break;
@@ -227,7 +274,7 @@ static void take_step(void)
 		remove_some(1 + draw(100));
 		break;
 	case 3:
-		(void)set(draw(KEYS), 1 + draw(volume.sim.volume_bytes));
+		(void)set(draw(KEYS), 1 + draw(size_bytes));
 		break;
 	case 4:
 		share_disk();
@@ -235,12 +282,40 @@ static void take_step(void)
 	case 5:
 		cut_power();
 		break;
+	case 6:
+		if (change_count > 0)
+			begin_readers();
+		break;
 	default:
 		overwrite();
 	}
 	(void)recover();
 	for (int i = 0; i < 8 && change_count > 0; i++)
 		ask_history();
+}
+
+/* Fills up to 65 % with segments of up to a fifth of the capacity, as 0.4.0 did. Then replaces all
+ * values several times, with readers and power cuts, which must never be refused. */
+static void outgrow_oversized_segments(void)
+{
+	const struct ary_store_options usual = volume.options;
+	uint64_t bytes = capacity_bytes() / 100 * (40 + draw(25));
+	size_t count = 0;
+
+	volume.options.rotate_bytes = capacity_bytes() / (5 + draw(4));
+	start();
+	while (volume_stats(&volume).log_bytes < bytes && try_change(count, 500))
+		count++;
+	volume.options.rotate_bytes = volume.options.segment_bytes_min = usual.rotate_bytes;
+	cut_power();
+	(void)recover();
+	for (size_t i = 0; i < 3 * count; i++) {
+		if (draw(count) == 0)
+			begin_readers();
+		assert_true(try_change(draw(count), 500));
+	}
+	remove_some(100);
+	seen.oversized++;
 }
 
 static void try_volume(uint64_t seed)
@@ -253,12 +328,19 @@ static void try_volume(uint64_t seed)
 	volume_init(&volume, bytes);
 	volume.sim.hook = count_call;
 	volume.sim.foreign_bytes = draw(2) * draw(bytes / 3);
-	start();
+	if (seed % 3 == 1)
+		volume_hide_size(&volume);
+	seen.quotas += seed % 3 == 1;
+	if (seed % 3 == 2)
+		outgrow_oversized_segments();
+	else
+		start();
 	for (int i = 0; i < STEPS; i++)
-		take_step();
+		take_step(bytes);
 	fill();
 	remove_some(100);
 	assert_true(set(0, bytes / 5));
+	end_readers();
 	volume_release(&volume);
 	sim_disk_release(&cut.disk);
 	cut.has_happened = false;
@@ -267,17 +349,17 @@ static void try_volume(uint64_t seed)
 TEST(deletes_recover_a_full_volume_and_history_stays_correct)
 {
 	uint64_t seed = number_from("ARYAVARTH_SEED", (uint64_t)time(NULL) * 1000);
-	uint64_t volumes = number_from("ARYAVARTH_VOLUMES", SANITIZED ? 2 : sample_of(90));
+	uint64_t volumes =
+		number_from("ARYAVARTH_VOLUMES", SANITIZED ? 3 : ary_max_u64(sample_of(90), 3));
 
 	ary_diag_set_level(ARY_DIAG_ERROR);
 	for (size_t i = 0; i < KEYS; i++)
 		snprintf(keys[i], sizeof(keys[i]), "%c/%zu", "abc"[i % 3], i);
 	for (uint64_t i = 0; i < volumes; i++)
 		try_volume(seed + i);
-	/* Here a delete stalls on a full disk, where merges cannot make room for a value. */
-	if (!SANITIZED)
-		try_volume(389);
 	print_message("%u refusals, %u power cuts, %u right answers, %u forgotten\n", seen.refusals,
 		      seen.cuts, seen.remembered, seen.forgotten);
+	print_message("%u quotas, %u times oversized, %u slow readers\n", seen.quotas,
+		      seen.oversized, seen.readers);
 	assert_true(seen.remembered > 0);
 }

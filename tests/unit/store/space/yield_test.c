@@ -53,7 +53,8 @@ static uint64_t fill(uint64_t percent)
 {
 	static char keys[NOTES_MAX][32];
 
-	while (sim_env_free_bytes(&volume.sim) > volume.sim.volume_bytes * (100 - percent) / 100) {
+	while (volume_stats(&volume).disk_free_bytes >
+	       volume.sim.volume_bytes * (100 - percent) / 100) {
 		snprintf(keys[note_count], sizeof(keys[0]), "notes/%zu", note_count);
 		notes[note_count] =
 			(struct volume_change){.key = keys[note_count], .size = VALUE_BYTES};
@@ -178,41 +179,16 @@ TEST(history_is_dropped_so_that_a_merge_can_unblock_a_write)
 	assert_int_equal(set("later", 10), ARY_OK);
 }
 
-/* A disk quota: writes fail unless this much of the volume stays free. */
-static _Atomic uint64_t withheld_bytes;
-
-static enum sim_verdict enforce_quota(void *context, struct sim_call *call)
-{
-	(void)context;
-	return call->op == SIM_OP_WRITE &&
-			       sim_env_free_bytes(call->sim) < withheld_bytes + call->data.size
-		       ? SIM_FAIL_SPACE
-		       : SIM_DO;
-}
-
-TEST(history_is_dropped_under_a_disk_quota_only_if_the_write_then_fits)
+TEST(delete_stalls_for_a_merge_that_cannot_free_enough_for_a_value)
 {
 	begin(VOLUME_BYTES);
-	(void)fill(2);
-	for (int i = 0; i < 12; i++) {
-		set_notes(1, VALUE_BYTES);
-		compact();
-	}
-	close_store();
-	volume.sim.hook = enforce_quota;
-	volume_reopen(&volume);
-	uint64_t history_bytes = volume_stats(&volume).history_bytes;
-	withheld_bytes = VOLUME_BYTES;
-	for (int i = 0; i < 20; i++)
-		assert_int_equal(set("never", VALUE_BYTES), ARY_NO_SPACE);
-	assert_true(volume_stats(&volume).history_bytes > history_bytes * 3 / 4);
-	withheld_bytes = sim_env_free_bytes(&volume.sim) - UINT64_C(8) * KIB;
-	for (int i = 0; i < 80; i++) {
-		char key[16];
-
-		snprintf(key, sizeof(key), "new/%d", i);
-		assert_int_equal(set(key, VALUE_BYTES), ARY_OK);
-	}
+	(void)fill(30);
+	for (size_t i = 0; i < 8; i++)
+		assert_int_equal(set(notes[i].key, 0), ARY_OK);
+	volume_leave_free(&volume, UINT64_C(30) * KIB);
+	assert_int_equal(set("refused", 10), ARY_NO_SPACE);
+	assert_int_equal(set(notes[8].key, 0), ARY_OK);
+	assert_true(volume_stats(&volume).disk_free_bytes > UINT64_C(35) * KIB);
 }
 
 TEST(upload_whose_declared_size_cannot_fit_is_refused_and_drops_no_history)
