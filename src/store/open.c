@@ -244,18 +244,19 @@ static bool is_denied(const struct ary_error *err)
 	return err->os_errno == EROFS || err->os_errno == EACCES || err->os_errno == EPERM;
 }
 
-/* Opens a store read-only, after CAUSE has shown that not even its recovery has space. A store
- * without data has nothing to serve, and fails with NO_SPACE. */
-static enum ary_status open_despite_full_disk(const struct ary_store_options *options,
-					      const struct ary_error *cause, struct ary_store **out)
+/* Opens a store read-only, if CAUSE shows that not even its recovery has space. Returns whether it
+ * has. A store without data has nothing to serve. */
+static bool open_despite_full_disk(const struct ary_store_options *options,
+				   const struct ary_error *cause, struct ary_store **out)
 {
 	struct ary_store *store;
 	struct ary_error ignored;
-	if (open_store(options, true, &store, &ignored) != ARY_OK)
-		return ARY_NO_SPACE;
+	if ((cause->os_errno != ENOSPC && cause->os_errno != EDQUOT) ||
+	    open_store(options, true, &store, &ignored) != ARY_OK)
+		return false;
 	if (ary_segment_table_sum(&store->segments).bytes == 0) {
 		(void)ary_store_close(store, NULL);
-		return ARY_NO_SPACE;
+		return false;
 	}
 	ary_mutex_lock(&store->fault_lock);
 	store->fault = *cause;
@@ -263,7 +264,7 @@ static enum ary_status open_despite_full_disk(const struct ary_store_options *op
 	if (options->scrub)
 		ary_store_log_read_only(store, cause);
 	*out = store;
-	return ARY_OK;
+	return true;
 }
 
 enum ary_status ary_store_open(const struct ary_store_options *options, struct ary_store **out,
@@ -276,9 +277,11 @@ enum ary_status ary_store_open(const struct ary_store_options *options, struct a
 	if (options->no_expiry_writes &&
 	    (status == ARY_READ_ONLY || (status != ARY_OK && is_denied(err != NULL ? err : &own))))
 		return open_store(options, true, out, err);
-	if (status == ARY_NO_SPACE && options->replicator == NULL &&
-	    (options->scrub || options->no_expiry_writes))
-		return open_despite_full_disk(options, err != NULL ? err : &own, out);
+	bool may_only_read = options->replicator == NULL &&
+			     (options->scrub || options->no_expiry_writes);
+	if (status != ARY_OK && may_only_read &&
+	    open_despite_full_disk(options, err != NULL ? err : &own, out))
+		return ARY_OK;
 	return status;
 }
 

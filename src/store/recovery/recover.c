@@ -15,6 +15,7 @@
 #include "store/recovery/forecast.h"
 #include "store/recovery/loader.h"
 #include "store/recovery/snapshot.h"
+#include "store/recovery/log_end.h"
 
 /* The index is presized for one key per LINE_BYTES_EXPECTED bytes of log (the line of a short
  * value), up to KEYS_EXPECTED_MAX keys. It shrinks after the replay if there are fewer keys. */
@@ -384,62 +385,15 @@ static enum ary_status replay(struct recovery *recovery, struct ary_error *err)
 
 /* ---- After the replay ---- */
 
-/* Truncates the torn tail of ENTRY's segment, rewrites in place the bytes that REPORT does not
- * confirm as durable, and syncs. Returns IO instead of UNCERTAIN, because nothing was served from
- * the segment yet, and the next open reads it again. */
-static enum ary_status repair(const struct recovery *recovery,
-			      const struct ary_segment_entry *entry,
-			      const struct ary_segment_report *report, struct ary_error *err)
-{
-	struct ary_store *store = recovery->store;
-	struct ary_segment *segment = entry->segment;
-	enum ary_status status = ary_segment_make_writable(segment, store->dir, err);
-	if (status != ARY_OK)
-		return status;
-	status = ary_segment_repair(segment, report->durable_bytes, report->end, err);
-	if (status == ARY_UNCERTAIN) {
-		err->status = ARY_IO;
-		return ARY_IO;
-	}
-	if (status == ARY_OK)
-		ary_watermark_file_note(store, ary_segment_number(segment), report->end,
-					recovery->uncommitted ? recovery->commit_seq
-							      : report->seq_last);
-	return status;
-}
-
-/* Whether the second last segment may be unsynced: the last one is empty, so a crash may have come
- * between sealing and syncing. A merged segment is always synced. */
-static bool is_previous_unsynced(const struct ary_segment_table *table)
-{
-	return table->count > 1 && table->ordered[table->count - 1]->lines == 0 &&
-	       !table->ordered[table->count - 2]->merged;
-}
-
-/* Truncates a torn tail and syncs the end of the log, before anything is served from it. The sync
- * is needed even if the log ends with a clean close. A later process may have truncated a failed
- * write, and died before syncing the truncation. That write could then come back. */
 static enum ary_status repair_tail(struct recovery *recovery, struct ary_error *err)
 {
-	struct ary_store *store = recovery->store;
-	const struct ary_segment_table *table = &store->segments;
-	const struct ary_segment_report *report = &recovery->report;
-	enum ary_status status = ARY_OK;
-	if (table->count == 0)
-		return ARY_OK;
-	struct ary_segment_entry *last = table->ordered[table->count - 1];
-	if (!last->sealed)
-		store->committer.active = last;
-	store->recovered_torn_bytes = report->torn_bytes;
-	if (report->torn_bytes > 0)
-		ary_diag(ARY_DIAG_WARN, "torn_tail_cut",
-			 "log=%s offset=%" PRIu64 " bytes=%" PRIu64 " seq_last=%" PRIu64
-			 " hint=\"an incomplete last line is normal after a crash\"",
-			 report->name, report->end, report->torn_bytes, report->seq_last);
-	if (is_previous_unsynced(table))
-		status = repair(recovery, table->ordered[table->count - 2], &recovery->previous,
-				err);
-	return status == ARY_OK ? repair(recovery, last, report, err) : status;
+	const struct ary_log_end end = {
+		.last = &recovery->report,
+		.previous = &recovery->previous,
+		.watermark = recovery->reader.watermark,
+		.committed_seq = recovery->uncommitted ? recovery->commit_seq : UINT64_MAX,
+	};
+	return ary_log_end_repair(recovery->store, &end, err);
 }
 
 /* Sets the next seq of a replicated store. The nodes share their seqs, so a crash causes no seq

@@ -256,10 +256,13 @@ enum ary_status ary_space_admit(struct ary_store *store, uint64_t bytes, bool ha
 	enum ary_status status = admit(store, bytes, ary_space_reserve(store, user, bytes), err);
 	if (status != ARY_OK && status != ARY_NO_SPACE)
 		return status;
-	return ary_space_adjust_ballast(store, bytes, has_values || !ary_space_has_quota(store))
-		       ? ARY_OK
-		       : ary_fail(err, ARY_NO_SPACE,
-				  "the disk quota leaves only the reserve for deletes");
+	if (ary_space_adjust_ballast(store, bytes, has_values || !ary_space_has_quota(store)))
+		return ARY_OK;
+	if (has_values)
+		return ary_fail(err, ARY_NO_SPACE,
+				"the disk quota leaves only the reserve for deletes");
+	status = admit(store, bytes, ary_space_reserve(store, user, bytes), err);
+	return status == ARY_NO_SPACE ? ARY_OK : status;
 }
 
 uint64_t ary_space_retry_ns(const struct ary_store *store)

@@ -31,7 +31,7 @@ ARY_MUST_CHECK enum ary_status ary_space_check_upload(struct ary_store *store, u
 
 /* Frees the space for a group of BYTES, as far as possible.
  * WOULD_BLOCK: the group must stall, and try again at ary_space_retry_ns.
- * NO_SPACE: a disk quota was found; see ary_space_reclaim_after_failure.
+ * NO_SPACE: values have met a disk quota; see ary_space_reclaim_after_failure.
  * BUSY: writes have stalled for `stall_ms`, and no merge has ended meanwhile. */
 ARY_MUST_CHECK enum ary_status ary_space_admit(struct ary_store *store, uint64_t bytes,
 					       bool has_values, struct ary_error *err);

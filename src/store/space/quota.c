@@ -151,6 +151,22 @@ bool ary_space_adjust_ballast(struct ary_store *store, uint64_t bytes, bool may_
 	return status != ARY_NO_SPACE || !ary_space_has_quota(store);
 }
 
+void ary_space_start_ballast(struct ary_store *store)
+{
+	/* A power failure may have brought the name back. */
+	if (ary_space_keeps_ballast(store))
+		(void)ary_dir_unlink_if_there(store->root, ARY_FILENAME_BALLAST, NULL);
+	if (!store->options.scrub || find_ballast_bytes(store) == 0)
+		return;
+	ary_space_refresh(store, ary_monotonic_ns(store->options.env));
+	uint64_t bytes = ary_space_reserve_bytes(store) + ARY_SPACE_SHORT_BYTES;
+	enum ary_status status = has_space(store, bytes, 0) ? grow(store, bytes, false) : ARY_OK;
+	(void)ary_space_release_ballast(store);
+	if (status == ARY_NO_SPACE)
+		ary_space_note_failure(store, 0, 0);
+	(void)ary_space_adjust_ballast(store, 0, true);
+}
+
 /* ---- Measuring the quota ---- */
 
 /* Sets the quota so that FREE_BYTES are free. UINT64_MAX: there is none. */

@@ -23,6 +23,10 @@ bool ary_space_has_quota(const struct ary_store *store);
  * any. */
 bool ary_space_is_inexplicably_full(const struct ary_store *store);
 
+/* Call this when STORE opens for writing. A server finds out whether a quota leaves it less than
+ * its reserve, and takes its ballast. */
+void ary_space_start_ballast(struct ary_store *store);
+
 /* Call this before BYTES are written. Releases the ballast if they need its space. With MAY_GROW,
  * makes it whole otherwise. Returns false if that has met a quota, so that the figures are new. */
 bool ary_space_adjust_ballast(struct ary_store *store, uint64_t bytes, bool may_grow);

@@ -5,7 +5,6 @@
 
 #include "base/alloc.h"
 #include "base/number.h"
-#include "log/filename.h"
 #include "store/space/quota.h"
 #include "store/space/space_private.h"
 
@@ -249,9 +248,8 @@ static void measure(struct ary_store *store, enum precision precision)
 void ary_space_open(struct ary_store *store)
 {
 	store->space->largest_bytes = find_largest(&store->segments);
-	/* A power failure may have brought the name of a ballast back. */
-	if (!store->opened_read_only && ary_space_keeps_ballast(store))
-		(void)ary_dir_unlink_if_there(store->root, ARY_FILENAME_BALLAST, NULL);
+	if (!store->opened_read_only)
+		ary_space_start_ballast(store);
 	if (store->options.scrub)
 		ary_space_check_oversized(store);
 	store->space->checked_ns = 0;

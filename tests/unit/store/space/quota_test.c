@@ -132,6 +132,31 @@ TEST(deletes_lead_out_of_a_full_quota_after_a_restart)
 	expect_way_out();
 }
 
+/* Closes the store, and lets other programs take all of the quota but FREE_BYTES. */
+static void reopen_with(uint64_t free_bytes)
+{
+	assert_int_equal(ary_store_close(volume.store, NULL), ARY_OK);
+	volume.store = NULL;
+	volume.sim.quota_bytes = volume_used_bytes(&volume) + free_bytes;
+	volume_reopen(&volume);
+}
+
+TEST(server_that_starts_without_its_reserve_is_not_ready_before_any_write)
+{
+	add(400);
+	reopen_with(volume_stats(&volume).disk_reserve_bytes);
+	assert_int_equal(ary_store_probe(volume.store, NULL), ARY_NO_SPACE);
+	expect_way_out();
+}
+
+TEST(first_delete_of_a_command_uses_the_last_bytes_of_a_quota)
+{
+	add(400);
+	volume.options.scrub = false;
+	reopen_with(KIB);
+	assert_int_equal(set(1, 0), ARY_OK);
+}
+
 TEST(deletes_lead_out_after_another_program_has_taken_the_rest_of_the_quota)
 {
 	add(400);
@@ -213,18 +238,34 @@ TEST(store_that_has_used_up_its_quota_stays_writable_and_starts)
 	add(1);
 }
 
+/* As btrfs at the end of a quota, where even an overwrite needs space. */
 static enum sim_verdict refuse_all(void *context, struct sim_call *call)
 {
 	(void)context;
 	return call->op == SIM_OP_WRITE || call->op == SIM_OP_TRUNCATE ? SIM_FAIL_SPACE : SIM_DO;
 }
 
-TEST(server_whose_recovery_cannot_write_serves_reads)
+static void close_and_refuse_all(void)
 {
 	add(10);
 	assert_int_equal(ary_store_close(volume.store, NULL), ARY_OK);
 	volume.store = NULL;
 	volume.sim.hook = refuse_all;
+}
+
+TEST(log_that_is_known_to_be_durable_opens_for_writing_without_any_space)
+{
+	close_and_refuse_all();
+	volume_reopen(&volume);
+	assert_false(volume_stats(&volume).read_only);
+	assert_int_equal(set(1, 0), ARY_NO_SPACE);
+	assert_false(volume_stats(&volume).read_only);
+}
+
+TEST(server_whose_recovery_cannot_write_serves_reads)
+{
+	close_and_refuse_all();
+	sim_disk_unlink(&volume.sim.disk, SIM_OUTER "WATERMARK");
 	volume_reopen(&volume);
 	expect_first_key();
 	struct ary_error err;
