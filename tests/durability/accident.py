@@ -73,7 +73,7 @@ def main(program, volume, node_count):
         for i, peer in enumerate(peers):
             options = ("--peers", ",".join(peers), "--peer-address", peer) * (len(peers) > 1)
             nodes.append(site.node(f"n{i}", *options))
-            volumes.enter_context(volume_of(nodes[-1], kind, mib))
+            volumes.enter_context(volume_of(nodes[-1], kind, int(mib)))
         undo_accident(site, nodes, int(mib), int(percent))
 
 
