@@ -9,6 +9,7 @@
 #include "app/command.h"
 #include "app/completion.h"
 #include "app/help_topics.h"
+#include "app/options/console.h"
 #include "base/alloc.h"
 
 /* ---- Help ---- */
@@ -550,7 +551,7 @@ static bool print_for_programs(const struct ary_config *config)
 	return true;
 }
 
-enum ary_exit ary_cmd_help(const struct ary_config *config)
+static enum ary_exit print_help(const struct ary_config *config)
 {
 	const struct ary_command *command;
 
@@ -572,4 +573,13 @@ enum ary_exit ary_cmd_help(const struct ary_config *config)
 		return ary_command_unknown(config->arguments[0]);
 	ary_help_command(command, config->help_all, stdout);
 	return ARY_EXIT_OK;
+}
+
+enum ary_exit ary_cmd_help(const struct ary_config *config)
+{
+	enum ary_exit code = print_help(config);
+
+	/* This notes why a write has failed, while errno still says so. */
+	(void)ary_console_flush();
+	return code;
 }

@@ -111,7 +111,9 @@ bool ary_console_good(void)
 
 bool ary_console_flush(void)
 {
-	if (fflush(stdout) != 0 && write_errno == 0)
+	/* If the last printf has failed, stdio has dropped its bytes, and nothing is left to
+	 * flush. */
+	if ((fflush(stdout) != 0 || ferror(stdout)) && write_errno == 0)
 		write_errno = errno;
 	return ary_console_good();
 }
