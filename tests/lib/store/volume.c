@@ -125,7 +125,8 @@ static enum ary_status compare(struct ary_value *value, const struct volume_chan
 	return ARY_OK;
 }
 
-bool volume_remembers(struct volume *volume, const struct volume_change *change, uint64_t seq)
+static enum ary_status read_at(struct volume *volume, const struct volume_change *change,
+			       uint64_t seq)
 {
 	const struct ary_point_in_time when = {.is_seq = true, .number = seq};
 	struct ary_history_point point;
@@ -141,6 +142,17 @@ bool volume_remembers(struct volume *volume, const struct volume_change *change,
 		status = compare(&value, change);
 		ary_value_release(&value);
 	}
+	return status;
+}
+
+bool volume_remembers(struct volume *volume, const struct volume_change *change, uint64_t seq)
+{
+	enum ary_status status;
+
+	/* A merge for a full disk may cut the read off. Only a later merge could do that again. */
+	do
+		status = read_at(volume, change, seq);
+	while (status == ARY_BUSY);
 	if (status == ARY_FORGOTTEN)
 		return false;
 	assert_int_equal(status, change->size > 0 ? ARY_OK : ARY_NOT_FOUND);
