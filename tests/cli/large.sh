@@ -129,7 +129,8 @@ expect 3 import --dir lacking lacking
 assert_stderr 'nothing was applied'
 check "no store was made" [ ! -e lacking/logs ]
 # The logs themselves are such lines, too.
-expect 0 import --dir logs data/logs/*.log
+mapfile -t segments < <(printf '%s\n' data/logs/*.log | sort -V)
+expect 0 import --dir logs "${segments[@]}"
 is_stored large value --dir logs
 
 # So are those of a store of which a compaction has dropped the parts of what was replaced: what a

@@ -74,7 +74,8 @@ static struct ary_picker_limits limits_of(const struct run *run)
 		.bytes_max = ary_min_u64(store->options.merge_bytes_max,
 					 atomic_load(&store->compactor->merge_bytes_max)),
 		.free_bytes = run->free_bytes,
-		.output_bytes_max = ary_space_rotate_bytes(store),
+		.output_bytes_max = run->effort == ARY_EFFORT_FULL ? ary_space_segment_bytes(store)
+								   : ary_space_rotate_bytes(store),
 	};
 }
 
