@@ -6,13 +6,11 @@
 
 #include "base/diag.h"
 #include "cluster/cluster_private.h"
+#include "cluster/timeouts.h"
 #include "log/record.h"
 #include "store/raftlog/raft_log.h"
 
 enum {
-	/* The interval between clock probes. It is shorter than a typical election, so that a
-	 * starting node learns whether its clock is wrong before it could become the leader. */
-	PROBE_MS = 200,
 	/* Hysteresis: once a clock skew was reported, it counts as gone only when it has fallen to
 	 * this value. So a skew near ARY_CLOCK_OFF_MS is not logged again and again. */
 	AGREE_MS_MAX = ARY_CLOCK_OFF_MS / 2,
@@ -253,7 +251,7 @@ void ary_clock_skew_tick(struct ary_cluster *cluster, uint64_t now_ms)
 
 	if (now_ms < clocks->due_ms)
 		return;
-	clocks->due_ms = now_ms + PROBE_MS;
+	clocks->due_ms = now_ms + ARY_CLOCK_PROBE_MS;
 	ary_cluster_view(cluster, &view);
 	ary_raft_log_set_clock(atomic_load(&cluster->store),
 			       (uint64_t)ary_clock_skew_choose(cluster, view.voters,

@@ -126,16 +126,33 @@ struct ary_lag_goal {
 	uint64_t set_ms;
 };
 
+/* What this node knows of one peer. */
+struct ary_peer {
+	/* Guarded by the cluster's lock: */
+	struct ary_hello hello;
+	struct ary_control control;
+
+	/* For other threads: the `bytes` of `pipeline`, as of its last send. */
+	_Atomic uint64_t inflight_bytes;
+
+	/* Commit thread only: */
+	struct ary_raft_log_reader reader;
+	struct ary_pipeline pipeline;
+	struct ary_follower_reply reply;
+	struct ary_lag_goal goal;
+	struct ary_ping ping;
+	struct ary_peer_liveness liveness;
+};
+
 struct ary_cluster {
 	struct ary_cluster_options options;
 	struct ary_dir *root;
 	struct ary_peers *peers;
 	uint64_t peers_hash;
+	struct ary_peer by_peer[ARY_PEERS_MAX];
 
 	struct ary_mutex lock; /* guards what follows */
 	struct ary_cond changed;
-	struct ary_hello hellos[ARY_PEERS_MAX];
-	struct ary_control controls[ARY_PEERS_MAX];
 	struct ary_node node;
 	struct ary_members members; /* the initial members, if this node bootstraps the cluster */
 	struct ary_view view;
@@ -164,8 +181,6 @@ struct ary_cluster {
 	_Atomic uint64_t stored_term;
 	/* The term of the last AppendEntries that has arrived, even if Raft has not seen it yet. */
 	_Atomic uint64_t heard_term;
-	/* For other threads: the `bytes` of each pipeline, as of its last send. */
-	_Atomic uint64_t inflight_bytes[ARY_PEERS_MAX];
 	/* The first commit index that a leader has sent since the store was opened; 0: none. */
 	_Atomic uint64_t missed_seq;
 	/* Raised before the log is truncated or closed; see struct ary_shared_frames. */
@@ -194,11 +209,6 @@ struct ary_cluster {
 	struct ary_raft *raft;
 	struct ary_vote vote;
 	struct ary_peer_health health;
-	struct ary_raft_log_reader readers[ARY_PEERS_MAX];
-	struct ary_pipeline pipelines[ARY_PEERS_MAX];	  /* indexed by peer */
-	struct ary_follower_reply replies[ARY_PEERS_MAX]; /* indexed by peer */
-	struct ary_lag_goal goals[ARY_PEERS_MAX];	  /* indexed by peer */
-	struct ary_ping pings[ARY_PEERS_MAX];		  /* indexed by peer */
 	uint64_t announce_ms; /* when to send the commit index to the followers; 0: never */
 	bool is_announce_due;
 	/* the group commit being replicated; its `last` is 0 if there is none */
@@ -223,10 +233,18 @@ static inline uint64_t ary_cluster_now_ms(const struct ary_cluster *cluster)
  * does not belong to this cluster. The id may differ from that of the member with PEER's address,
  * because a node gets a new id when it loses its disk. */
 uint64_t ary_cluster_id_at(struct ary_cluster *cluster, size_t peer);
+uint64_t ary_cluster_id_at_locked(const struct ary_cluster *cluster, size_t peer)
+	ARY_REQUIRES(&cluster->lock);
+
+/* Whether the HELLO of PEER says that it knows this node as a member of its cluster. */
+bool ary_cluster_is_known_at(struct ary_cluster *cluster, size_t peer);
 
 /* Whether PEER is connected in both directions, so that what it said in its last HELLO frame is
  * still true. Returns false if PEER is SIZE_MAX (no peer). */
 bool ary_cluster_is_reachable(const struct ary_cluster *cluster, size_t peer);
+
+/* Returns how long a silent data channel still counts as working. */
+uint64_t ary_cluster_data_timeout_ms(const struct ary_cluster *cluster);
 
 /* Whether bytes have lately arrived on the data channel of PEER. Only these calls notice them. */
 bool ary_cluster_delivers_data(struct ary_cluster *cluster, size_t peer);
@@ -315,6 +333,10 @@ void ary_cluster_submit(struct ary_cluster *cluster, struct ary_store *store,
 /* Takes INBOUND, and queues it for the commit thread. Drops it if the inbox is full or the store is
  * not open. */
 void ary_cluster_enqueue(struct ary_cluster *cluster, struct ary_inbound_message *inbound);
+
+/* Handles a frame from peer FROM. This is `on_frame` of struct ary_peers_handler. */
+bool ary_cluster_handle_frame(void *context, size_t from, enum ary_frame_kind kind,
+			      struct ary_frame_body *body);
 
 /* Sends the Raft MESSAGE; this is `send` of struct ary_raft_driver. Threads: the commit thread. */
 void ary_cluster_send(void *context, const struct ary_raft_message *message);

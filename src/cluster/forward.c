@@ -10,17 +10,12 @@
 #include "base/memory/memory.h"
 #include "base/number.h"
 #include "cluster/cluster_private.h"
+#include "cluster/timeouts.h"
 #include "cluster/transport/write_codec.h"
 #include "store/commit/overtake.h"
 #include "store/core/upload.h"
 
 enum {
-	/* A write waits for a leader for at most this many election timeouts. An election takes at
-	 * most two of them, unless many candidates compete. */
-	TIMEOUT_ELECTIONS = 4,
-	/* A leader that shows no progress for this long counts as lost, even if it is still
-	 * connected. */
-	REPLY_TIMEOUT_MS = 10000,
 	/* Backpressure: with this many bytes unanswered, further writes wait on this node. */
 	SENT_BYTES_MAX = 4 << 20,
 	/* Overtaking writes have a window of their own, in which they count this many times. */
@@ -130,7 +125,7 @@ static bool is_only_a_read(const struct ary_write *write)
 
 static uint64_t leader_timeout_ms(const struct ary_forwards *forwards)
 {
-	return TIMEOUT_ELECTIONS * atomic_load(&forwards->cluster->election_ms);
+	return ARY_REQUEST_ELECTIONS * atomic_load(&forwards->cluster->election_ms);
 }
 
 static void fail_unavailable(struct ary_forward *forward)
@@ -156,7 +151,7 @@ static void retry(struct ary_forward *forward)
 	}
 	/* A late retry could overwrite what was written long after its client has left. */
 	bool is_late = now_ms(forwards) >=
-		       forward->begun_ms + leader_timeout_ms(forwards) + REPLY_TIMEOUT_MS;
+		       forward->begun_ms + leader_timeout_ms(forwards) + ARY_FORWARD_TIMEOUT_MS;
 	/* A failed node empties the queue once, under this lock, and gets no more ticks. */
 	ary_mutex_lock(&forwards->lock);
 	bool is_queued = !is_late && ary_cluster_may_wait(forwards->cluster);
@@ -429,7 +424,7 @@ static void fail_sent(struct ary_forwards *forwards, size_t peer, uint64_t now_m
 	for (forward = TAILQ_FIRST(&forwards->sent); forward != NULL; forward = next) {
 		next = TAILQ_NEXT(forward, link);
 		uint64_t due_ms = ary_max_u64(forward->sent_ms, forwards->heard_ms) +
-				  REPLY_TIMEOUT_MS;
+				  ARY_FORWARD_TIMEOUT_MS;
 		if (forward->to != peer && now_ms < ary_min_u64(due_ms, forward->deadline_ms))
 			continue;
 		take_sent_locked(forwards, forward);
@@ -448,7 +443,7 @@ void ary_forwards_note_progress(struct ary_forwards *forwards)
 	const struct ary_forward *oldest = TAILQ_FIRST(&forwards->sent);
 	/* A write that is refused again and again keeps the leader at work too, but only
 	 * briefly. */
-	if (oldest != NULL && now_ms(forwards) >= oldest->sent_ms + REPLY_TIMEOUT_MS / 2)
+	if (oldest != NULL && now_ms(forwards) >= oldest->sent_ms + ARY_FORWARD_TIMEOUT_MS / 2)
 		forwards->heard_ms = now_ms(forwards);
 	ary_mutex_unlock(&forwards->lock);
 }
@@ -487,7 +482,7 @@ static void expire_waiting(struct ary_forwards *forwards, uint64_t now_ms)
 
 	ary_mutex_lock(&forwards->lock);
 	if (!TAILQ_EMPTY(&forwards->sent))
-		timeout_ms = ary_max_u64(timeout_ms, REPLY_TIMEOUT_MS);
+		timeout_ms = ary_max_u64(timeout_ms, ARY_FORWARD_TIMEOUT_MS);
 	for (forward = TAILQ_FIRST(&forwards->waiting); forward != NULL; forward = next) {
 		next = TAILQ_NEXT(forward, link);
 		if (now_ms < ary_max_u64(forward->begun_ms, forwards->heard_ms) + timeout_ms)

@@ -8,16 +8,9 @@
 #include "base/memory/pressure.h"
 #include "base/number.h"
 #include "cluster/cluster_private.h"
+#include "cluster/timeouts.h"
 #include "cluster/transport/write_codec.h"
 #include "store/core/upload.h"
-
-/* How long a forwarded upload may be idle before it is closed. This is long, because the uploading
- * client may be slow. */
-enum { UPLOAD_IDLE_MS = 600000 };
-
-/* A peer that stops in the middle of a write for this long loses its connection, so that the
- * write fails, and its memory is free for others. */
-enum { RECEIVE_TIMEOUT_MS = 3000 };
 
 /* A result of up to SMALL_RESULT_BYTES overtakes the entries in flight, if they exceed
  * BACKLOG_BYTES. */
@@ -150,8 +143,8 @@ static void close_uploads(struct ary_forwards *forwards, size_t peer, uint64_t b
 
 void ary_forwards_close_idle_uploads(struct ary_forwards *forwards, uint64_t now_ms)
 {
-	if (now_ms > UPLOAD_IDLE_MS)
-		close_uploads(forwards, SIZE_MAX, now_ms - UPLOAD_IDLE_MS);
+	if (now_ms > ARY_FORWARD_UPLOAD_IDLE_MS)
+		close_uploads(forwards, SIZE_MAX, now_ms - ARY_FORWARD_UPLOAD_IDLE_MS);
 }
 
 void ary_forwards_close_uploads(struct ary_forwards *forwards)
@@ -241,7 +234,7 @@ static void reply(struct forwarded_write *forwarded, const struct ary_write *fir
 	if (done)
 		ary_frame_end(&frame, start);
 	if (done && frame.size <= SMALL_RESULT_BYTES &&
-	    atomic_load(&forwards->cluster->inflight_bytes[to]) > BACKLOG_BYTES &&
+	    atomic_load(&forwards->cluster->by_peer[to].inflight_bytes) > BACKLOG_BYTES &&
 	    ary_peers_has_control(peers, to))
 		(void)ary_peers_send_control(peers, to, ary_buf_view(&frame));
 	if (!done || !ary_peers_send_buffer(peers, to, &frame))
@@ -294,7 +287,7 @@ static bool receive(struct forwarded_write *forwarded, struct ary_frame_body *bo
 	bool has_timeout = body->unread_bytes > 0;
 
 	if (has_timeout)
-		ary_link_set_timeout(body->link, RECEIVE_TIMEOUT_MS);
+		ary_link_set_timeout(body->link, ARY_FORWARD_RECEIVE_MS);
 	bool is_read = ary_frame_body_read(body, &forwarded->body);
 	if (has_timeout)
 		ary_link_set_timeout(body->link, 0);

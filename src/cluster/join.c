@@ -13,6 +13,7 @@
 #include "base/hash.h"
 #include "base/number.h"
 #include "cluster/cluster_private.h"
+#include "cluster/timeouts.h"
 #include "log/filename.h"
 #include "log/segment.h"
 #include "store/core/log_cursor.h"
@@ -20,20 +21,13 @@
 #include "store/feed/store_id.h"
 
 enum {
-	POLL_MS = 50,
-	RETRY_MS = 200,
-	RETRY_MS_MAX = 10000,
 	/* After this many polls, a node logs what it is waiting for. */
 	QUIET_POLLS = 20,
-	/* When a member needs a copy of the store, it at first accepts only the leader as the
-	 * source. It accepts other peers once LEADER_ELECTIONS election timeouts have passed, and
-	 * it has asked each peer LEADER_ROUNDS times. */
-	LEADER_ELECTIONS = 4,
+	/* A member that needs a copy asks each peer this often before it accepts one that is not
+	 * the leader. See also ARY_COPY_LEADER_ELECTIONS. */
 	LEADER_ROUNDS = 2,
-	/* An unfinished copy waits this long for its sender while another member is connected. */
-	RESUME_MS_MAX = 5000,
-	/* A node that cannot join stays up for this many times POLL_MS before it exits, so that its
-	 * peers get its HELLO and report the problem too. */
+	/* A node that cannot join stays up for this many polls before it exits, so that its peers
+	 * get its HELLO and report the problem too. */
 	LINGER_POLLS = 10,
 };
 
@@ -128,7 +122,7 @@ bool ary_cluster_handle_hello(struct ary_cluster *cluster, size_t from, struct a
 		return false;
 	ary_mutex_lock(&cluster->lock);
 	uint64_t own = cluster->node.cluster;
-	cluster->hellos[from] = hello;
+	cluster->by_peer[from].hello = hello;
 	ary_cond_broadcast(&cluster->changed);
 	ary_mutex_unlock(&cluster->lock);
 	if (own == 0 || hello.cluster == 0 || own == hello.cluster)
@@ -179,7 +173,8 @@ static void count_data(struct census *census, size_t peer)
 static bool has_hello_locked(const struct ary_cluster *cluster, size_t peer)
 	ARY_REQUIRES(&cluster->lock)
 {
-	return cluster->hellos[peer].is_known && ary_peers_has_incoming(cluster->peers, peer);
+	return cluster->by_peer[peer].hello.is_known &&
+	       ary_peers_has_incoming(cluster->peers, peer);
 }
 
 static struct census take_census_locked(const struct ary_cluster *cluster)
@@ -193,7 +188,7 @@ static struct census take_census_locked(const struct ary_cluster *cluster)
 				.other_list = SIZE_MAX};
 
 	for (size_t peer = 0; peer < count; peer++) {
-		const struct ary_hello *hello = &cluster->hellos[peer];
+		const struct ary_hello *hello = &cluster->by_peer[peer].hello;
 		bool is_self = peer == peers->self;
 
 		/* Ignore the HELLO of a disconnected peer: it may come back with other data. */
@@ -222,7 +217,8 @@ static void set_initial_members_locked(struct ary_cluster *cluster) ARY_REQUIRES
 		struct ary_member *member = &cluster->members.all[peer];
 
 		*member = (struct ary_member){
-			.id = peer == peers->self ? cluster->node.id : cluster->hellos[peer].id,
+			.id = peer == peers->self ? cluster->node.id
+						  : cluster->by_peer[peer].hello.id,
 			.role = ARY_MEMBER_VOTER,
 		};
 		memcpy(member->address, peers->names[peer], sizeof(member->address));
@@ -277,8 +273,9 @@ static size_t find_source_locked(const struct ary_cluster *cluster, const struct
 	const struct ary_peers_options *peers = &cluster->options.peers;
 
 	if (census->member != SIZE_MAX)
-		return cluster->hellos[census->member].known_as == cluster->node.id ? census->member
-										    : SIZE_MAX;
+		return cluster->by_peer[census->member].hello.known_as == cluster->node.id
+			       ? census->member
+			       : SIZE_MAX;
 	/* Only the node that bootstraps the cluster (the founder) proceeds. The other nodes wait
 	 * until the founder's HELLO states a cluster id. */
 	size_t founder = census->with_data != SIZE_MAX ? census->with_data : 0;
@@ -307,7 +304,7 @@ static void report_not_member_locked(const struct ary_cluster *cluster, size_t m
 {
 	const char *self = cluster->options.peers.names[cluster->options.peers.self];
 
-	if (cluster->hellos[member].known_as != 0)
+	if (cluster->by_peer[member].hello.known_as != 0)
 		ary_diag(ARY_DIAG_WARN, "not_a_member",
 			 "hint=\"the member at this address had other data; if that is lost, run "
 			 "'aryavarth cluster replace %s %s'\"",
@@ -366,12 +363,12 @@ static enum ary_status await_cluster(struct ary_cluster *cluster, size_t *from_o
 			report_missing_locked(cluster);
 		else if (polls == QUIET_POLLS)
 			report_not_member_locked(cluster, census.member);
-		(void)ary_cond_wait_ms(&cluster->changed, &cluster->lock, POLL_MS);
+		(void)ary_cond_wait_ms(&cluster->changed, &cluster->lock, ARY_JOIN_POLL_MS);
 		forget_departed_locked(cluster);
 	}
 	/* Stay up briefly, so that the peers get our HELLO and report the problem, too. */
 	for (unsigned i = 0; status == ARY_INVALID && i < LINGER_POLLS; i++)
-		(void)ary_cond_wait_ms(&cluster->changed, &cluster->lock, POLL_MS);
+		(void)ary_cond_wait_ms(&cluster->changed, &cluster->lock, ARY_JOIN_POLL_MS);
 	if (status == ARY_OK && !is_member && *from_out == self)
 		set_initial_members_locked(cluster);
 	ary_mutex_unlock(&cluster->lock);
@@ -399,7 +396,7 @@ static size_t next_member(struct ary_cluster *cluster, size_t from)
 	for (size_t i = 1; i <= count; i++) {
 		size_t peer = (from + i) % count;
 
-		if (cluster->hellos[peer].cluster != 0) {
+		if (cluster->by_peer[peer].hello.cluster != 0) {
 			from = peer;
 			break;
 		}
@@ -413,7 +410,8 @@ static size_t next_member(struct ary_cluster *cluster, size_t from)
 static bool pause_copy(struct ary_cluster *cluster, uint64_t begun_ms)
 {
 	uint64_t took_ms = ary_monotonic_ms(cluster->options.env) - begun_ms;
-	uint64_t pause_ms = ary_min_u64(ary_max_u64(took_ms, RETRY_MS), RETRY_MS_MAX);
+	uint64_t pause_ms =
+		ary_min_u64(ary_max_u64(took_ms, ARY_COPY_RETRY_MS), ARY_COPY_RETRY_MS_MAX);
 
 	ary_mutex_lock(&cluster->lock);
 	if (!cluster->is_cancelled)
@@ -447,15 +445,16 @@ static bool should_resume(struct ary_cluster *cluster, uint64_t *since_ms, size_
 		return false;
 	ary_mutex_lock(&cluster->lock);
 	for (size_t peer = 0; peer < ary_peers_count(cluster->peers); peer++) {
-		if (cluster->hellos[peer].id == cluster->node.source_id)
+		if (cluster->by_peer[peer].hello.id == cluster->node.source_id)
 			*source_out = peer;
-		else if (cluster->hellos[peer].cluster != 0 && has_hello_locked(cluster, peer))
+		else if (cluster->by_peer[peer].hello.cluster != 0 &&
+			 has_hello_locked(cluster, peer))
 			has_other = true;
 	}
 	ary_mutex_unlock(&cluster->lock);
 	if (!has_other || *since_ms == 0)
 		*since_ms = has_other ? now_ms : 0;
-	return !has_other || now_ms < *since_ms + RESUME_MS_MAX;
+	return !has_other || now_ms < *since_ms + ARY_COPY_RESUME_MS_MAX;
 }
 
 /* Copies the store, and retries until that works. Begins with peer FROM, unless a copy resumes. */
@@ -465,7 +464,7 @@ static enum ary_status copy_store(struct ary_cluster *cluster, size_t from, stru
 	 * If no leader appears in time, also copy from a follower, where that is safe (see
 	 * ary_cluster_serve_copy). */
 	uint64_t leader_only_end_ms = ary_monotonic_ms(cluster->options.env) +
-				      LEADER_ELECTIONS * cluster->options.election_ms;
+				      ARY_COPY_LEADER_ELECTIONS * cluster->options.election_ms;
 	uint64_t begun_ms, waiting_since_ms = 0;
 	size_t attempts = 0;
 	bool is_reported = false;

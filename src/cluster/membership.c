@@ -10,16 +10,7 @@
 #include "base/diag.h"
 #include "cluster/cluster_private.h"
 #include "cluster/membership_timeout.h"
-
-enum {
-	/* A request to add a node fails if that node sends no HELLO within this time. A request
-	 * that needs a leadership transfer has the same timeout. */
-	HELLO_TIMEOUT_MS = 2000,
-	/* How long a configuration entry may wait for a quorum that makes no progress. */
-	COMMIT_TIMEOUT_MS = 10000,
-	/* How often the leader checks for members that have lost entries. */
-	LOST_CHECK_MS = 1000,
-};
+#include "cluster/timeouts.h"
 
 struct ary_queued_request {
 	STAILQ_ENTRY(ary_queued_request) link;
@@ -80,7 +71,7 @@ void ary_membership_begin(struct ary_membership *membership, struct ary_write *w
 	}
 	bool adds = change->op == ARY_MEMBER_ADD || change->op == ARY_MEMBER_ADD_LEARNER;
 	const char *joining = adds ? request->address : request->successor;
-	request->timeout.limit_ms = HELLO_TIMEOUT_MS + ary_membership_timeout_lookup_ms(joining);
+	request->timeout.limit_ms = ARY_MEMBER_HELLO_MS + ary_membership_timeout_lookup_ms(joining);
 	ary_mutex_lock(&membership->lock);
 	STAILQ_INSERT_TAIL(&membership->requests, request, link);
 	ary_mutex_unlock(&membership->lock);
@@ -146,11 +137,6 @@ void ary_membership_abort_all(struct ary_membership *membership)
 
 	while ((request = take_first(membership)) != NULL)
 		give_up(membership, request);
-}
-
-bool ary_membership_is_adding(const struct ary_membership *membership, size_t peer)
-{
-	return membership->adding == peer;
 }
 
 /* ---- Members ---- */
@@ -252,7 +238,8 @@ static enum ary_status write_change(struct attempt *attempt)
 {
 	attempt->raft_status = propose(attempt->membership, &attempt->members, attempt->now_ms,
 				       &attempt->request->seq, attempt->err);
-	attempt->request->timeout = (struct ary_membership_timeout){.limit_ms = COMMIT_TIMEOUT_MS};
+	attempt->request->timeout =
+		(struct ary_membership_timeout){.limit_ms = ARY_QUORUM_TIMEOUT_MS};
 	return ARY_OK;
 }
 
@@ -275,7 +262,7 @@ static enum ary_status check_new_node(struct attempt *attempt, const char *addre
 	membership->adding = peer;
 	bool is_reachable = ary_cluster_is_reachable(cluster, peer);
 	ary_mutex_lock(&cluster->lock);
-	*out = cluster->hellos[peer];
+	*out = cluster->by_peer[peer].hello;
 	uint64_t own = cluster->node.cluster;
 	ary_mutex_unlock(&cluster->lock);
 	out->is_known = out->is_known && is_reachable;
@@ -458,7 +445,7 @@ static bool can_follow(struct ary_cluster *cluster, size_t position, uint64_t no
 
 	return ary_promotion_is_due(&cluster->membership.rounds[position], cluster->raft,
 				    atomic_load(&cluster->store), id, now_ms) &&
-	       ary_cluster_can_participate(cluster, peer) && !cluster->replies[peer].is_full;
+	       ary_cluster_can_participate(cluster, peer) && !cluster->by_peer[peer].reply.is_full;
 }
 
 /* Makes at most one of these membership changes:
@@ -515,11 +502,11 @@ static void replace_lost(struct ary_membership *membership, uint64_t now_ms)
 
 	if (now_ms < membership->lost_due_ms)
 		return;
-	membership->lost_due_ms = now_ms + LOST_CHECK_MS;
+	membership->lost_due_ms = now_ms + ARY_MEMBER_LOST_CHECK_MS;
 	ary_mutex_lock(&cluster->lock);
 	for (size_t peer = 0; peer < ARY_PEERS_MAX && member == NULL; peer++) {
-		if (cluster->hellos[peer].lost_id != 0)
-			member = ary_members_find(members, cluster->hellos[peer].lost_id);
+		if (cluster->by_peer[peer].hello.lost_id != 0)
+			member = ary_members_find(members, cluster->by_peer[peer].hello.lost_id);
 	}
 	ary_mutex_unlock(&cluster->lock);
 	if (member == NULL)

@@ -74,6 +74,9 @@ ARY_MUST_CHECK enum ary_status ary_membership_run(struct ary_membership *members
 void ary_membership_abort_all(struct ary_membership *membership);
 
 /* Whether the current request is adding PEER as a member. */
-bool ary_membership_is_adding(const struct ary_membership *membership, size_t peer);
+static inline bool ary_membership_is_adding(const struct ary_membership *membership, size_t peer)
+{
+	return membership->adding == peer;
+}
 
 #endif

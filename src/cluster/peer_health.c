@@ -6,40 +6,30 @@
 #include "base/diag.h"
 #include "base/number.h"
 #include "cluster/cluster_private.h"
+#include "cluster/timeouts.h"
 #include "store/raftlog/raft_log.h"
 
 enum {
-	POLL_MS = 200,
-	/* A peer is logged as lost only after it was unreachable for this long, because healthy
-	 * peers also reconnect. */
-	ABSENCE_MS_MIN = 1000,
-	/* The election timeout in round trips, the most that a link can raise it to, and how much
-	 * it may fall with each check. */
-	ELECTION_RTTS = 10,
-	ELECTION_MS_MAX = 5000,
-	ELECTION_FALL_MS = 10,
-	/* On an idle connection, delayed acknowledgements alone can look like this round trip. */
-	RTT_MS_MIN = 50,
 	NAMES_BYTES = ARY_MEMBERS_MAX * ARY_MEMBER_ADDRESS_BYTES,
 };
 
 /* Notes whether PEER is reachable, and logs when it is lost or back. */
 static void check_peer(struct ary_cluster *cluster, size_t peer, uint64_t now_ms)
 {
-	struct ary_peer_health *health = &cluster->health;
+	struct ary_peer_liveness *liveness = &cluster->by_peer[peer].liveness;
 	const char *name = ary_peers_name(cluster->peers, peer);
-	uint64_t absence_ms = ary_max_u64(cluster->options.election_ms, ABSENCE_MS_MIN);
+	uint64_t absence_ms = ary_max_u64(cluster->options.election_ms, ARY_ABSENCE_MS_MIN);
 
-	if (health->seen_ms[peer] == 0 || ary_cluster_is_reachable(cluster, peer))
-		health->seen_ms[peer] = now_ms;
-	bool is_lost = now_ms - health->seen_ms[peer] >= absence_ms;
-	if (is_lost && !health->is_lost[peer])
+	if (liveness->seen_ms == 0 || ary_cluster_is_reachable(cluster, peer))
+		liveness->seen_ms = now_ms;
+	bool is_lost = now_ms - liveness->seen_ms >= absence_ms;
+	if (is_lost && !liveness->is_lost)
 		ary_diag(ARY_DIAG_WARN, "machine_lost",
 			 "address=%s hint=\"that node is down, or the network to it is cut\"",
 			 name);
-	else if (!is_lost && health->is_lost[peer])
+	else if (!is_lost && liveness->is_lost)
 		ary_diag(ARY_DIAG_INFO, "machine_back", "address=%s", name);
-	health->is_lost[peer] = is_lost;
+	liveness->is_lost = is_lost;
 }
 
 /* On the leader: logs once that PEER is stuck, because it lacks a Jump that its program refuses. */
@@ -48,12 +38,12 @@ static void check_version(struct ary_cluster *cluster, size_t peer, const struct
 	bool is_too_old = view->is_leader && ary_cluster_lacks(cluster, peer, ARY_PROTOCOL_JUMP) &&
 			  ary_raft_skipped_seqs(cluster->raft, view->match_seqs[peer]) > 0;
 
-	if (is_too_old && !cluster->health.is_too_old[peer])
+	if (is_too_old && !cluster->by_peer[peer].liveness.is_too_old)
 		ary_diag(ARY_DIAG_WARN, "member_too_old",
 			 "address=%s hint=\"that node cannot follow a jump to higher revisions; "
 			 "upgrade it\"",
 			 ary_peers_name(cluster->peers, peer));
-	cluster->health.is_too_old[peer] = is_too_old;
+	cluster->by_peer[peer].liveness.is_too_old = is_too_old;
 }
 
 void ary_peer_health_check_data(struct ary_cluster *cluster, size_t peer, bool has_leader)
@@ -71,7 +61,7 @@ static void check_quorum(struct ary_cluster *cluster, const struct ary_view *vie
 	int missing = 0;
 
 	for (size_t peer = 0; peer < ARY_PEERS_MAX; peer++) {
-		if ((view->voters >> peer & 1) == 0 || !health->is_lost[peer])
+		if ((view->voters >> peer & 1) == 0 || !cluster->by_peer[peer].liveness.is_lost)
 			continue;
 		size += (size_t)snprintf(names + size, sizeof(names) - size, "%s%s",
 					 missing > 0 ? "," : "",
@@ -89,11 +79,12 @@ static void check_quorum(struct ary_cluster *cluster, const struct ary_view *vie
 
 uint64_t ary_peer_health_election_ms(uint64_t configured_ms, uint64_t current_ms, uint64_t rtt_ms)
 {
-	uint64_t link_ms =
-		rtt_ms < RTT_MS_MIN ? 0 : ary_min_u64(ELECTION_RTTS * rtt_ms, ELECTION_MS_MAX);
+	uint64_t link_ms = rtt_ms < ARY_ELECTION_RTT_MS_MIN
+				   ? 0
+				   : ary_min_u64(ARY_ELECTION_RTTS * rtt_ms, ARY_ELECTION_MS_MAX);
 
 	return ary_max_u64(ary_max_u64(configured_ms, link_ms),
-			   ary_less_u64(current_ms, ELECTION_FALL_MS));
+			   ary_less_u64(current_ms, ARY_ELECTION_FALL_MS));
 }
 
 /* A follower goes only by the link to its leader, so that a distant voter does not delay the
@@ -135,7 +126,7 @@ static bool is_removed(struct ary_cluster *cluster)
 		return false;
 	ary_mutex_lock(&cluster->lock);
 	for (size_t peer = 0; peer < ARY_PEERS_MAX; peer++) {
-		const struct ary_hello *hello = &cluster->hellos[peer];
+		const struct ary_hello *hello = &cluster->by_peer[peer].hello;
 
 		is_removed = is_removed || (hello->cluster == cluster->node.cluster &&
 					    hello->known_as != cluster->node.id &&
@@ -164,7 +155,7 @@ void ary_peer_health_check(struct ary_cluster *cluster, uint64_t now_ms)
 
 	if (now_ms < health->due_ms)
 		return;
-	health->due_ms = now_ms + POLL_MS;
+	health->due_ms = now_ms + ARY_HEALTH_CHECK_MS;
 	if (is_removed(cluster))
 		return;
 	ary_cluster_view(cluster, &view);
@@ -177,9 +168,7 @@ void ary_peer_health_check(struct ary_cluster *cluster, uint64_t now_ms)
 			ary_peer_health_check_data(cluster, peer, view.leader != 0);
 			continue;
 		}
-		health->seen_ms[peer] = 0;
-		health->is_lost[peer] = false;
-		health->is_too_old[peer] = false;
+		cluster->by_peer[peer].liveness = (struct ary_peer_liveness){.seen_ms = 0};
 		/* A node that is being added may still be paused from an earlier membership. */
 		if (!ary_membership_is_adding(&cluster->membership, peer))
 			ary_peers_forget(cluster->peers, peer);

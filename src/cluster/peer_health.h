@@ -20,13 +20,16 @@
 
 struct ary_cluster;
 
+/* All zero: the peer is not a member. */
+struct ary_peer_liveness {
+	uint64_t seen_ms; /* when the peer was last reachable */
+	bool is_lost;	  /* a log message has reported the peer as lost */
+	bool is_too_old;  /* a log message has reported the peer as too old */
+};
+
 struct ary_peer_health {
-	uint64_t due_ms; /* when to check again */
-	/* For each peer: when it was last reachable; 0: it is not a member of the cluster. */
-	uint64_t seen_ms[ARY_PEERS_MAX];
-	bool is_lost[ARY_PEERS_MAX];	/* by peer: a log message has reported the peer as lost */
-	bool is_too_old[ARY_PEERS_MAX]; /* by peer: a log message has reported it as too old */
-	bool lacks_quorum;		/* the loss of the quorum was logged */
+	uint64_t due_ms;   /* when to check again */
+	bool lacks_quorum; /* the loss of the quorum was logged */
 };
 
 /* Checks the peers, if that is due, and logs what has changed. */

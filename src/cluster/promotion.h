@@ -11,10 +11,9 @@
 #define ARY_CLUSTER_PROMOTION_H
 
 #include "cluster/raft/raft.h"
+#include "cluster/timeouts.h"
 
 struct ary_store;
-
-enum { ARY_PROMOTION_ROUND_MS = 2000 };
 
 /* All zero: no round has begun. */
 struct ary_promotion_round {

@@ -12,16 +12,10 @@
 #include "base/number.h"
 #include "cluster/cluster_private.h"
 #include "cluster/invariants.h"
+#include "cluster/timeouts.h"
 #include "store/feed/feed.h"
 #include "store/raftlog/raft_log.h"
 #include "store/space/admission.h"
-
-enum {
-	/* How long the leader waits for a quorum while no voter makes progress with a group commit.
-	 * The limit is needed because a follower with a full disk answers heartbeats, but stores
-	 * nothing. */
-	QUORUM_TIMEOUT_MS = 10000,
-};
 
 static struct ary_store *store_of(const struct ary_cluster *cluster)
 {
@@ -50,7 +44,7 @@ static enum ary_status truncate_log(void *context, uint64_t seq, struct ary_erro
 	/* Reset the position of each follower's log reader: other entries may replace the truncated
 	 * ones. */
 	for (size_t i = 0; i < ARY_PEERS_MAX; i++)
-		cluster->readers[i].cursor.has_position = false;
+		cluster->by_peer[i].reader.cursor.has_position = false;
 	atomic_fetch_add(&cluster->log_generation, 1);
 	return ary_raft_log_truncate(store_of(cluster), seq, err);
 }
@@ -418,7 +412,7 @@ static uint64_t run(void *context)
 
 	if (!could_write || !is_committing(cluster))
 		return rest_ms;
-	uint64_t end_ms = ary_cluster_now_ms(cluster) + QUORUM_TIMEOUT_MS;
+	uint64_t end_ms = ary_cluster_now_ms(cluster) + ARY_QUORUM_TIMEOUT_MS;
 	do {
 		ary_replicator_wait(store_of(cluster), rest_ms);
 		rest_ms = run_once(cluster);
@@ -474,7 +468,7 @@ static enum ary_status submit(void *context, const struct ary_replicator_group *
 static enum ary_status await_group(struct ary_cluster *cluster, struct ary_error *err)
 {
 	struct ary_raft *raft = cluster->raft;
-	uint64_t timeout_ms = QUORUM_TIMEOUT_MS + 2 * cluster->options.election_ms;
+	uint64_t timeout_ms = ARY_QUORUM_TIMEOUT_MS + 2 * cluster->options.election_ms;
 	uint64_t synced_ms = ary_cluster_now_ms(cluster);
 	bool is_deposed = false;
 	enum ary_status status = ary_raft_group_synced(raft, synced_ms, err);

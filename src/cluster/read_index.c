@@ -7,21 +7,9 @@
 #include "base/check.h"
 #include "base/number.h"
 #include "cluster/cluster_private.h"
+#include "cluster/timeouts.h"
 #include "store/feed/feed.h"
 #include "store/raftlog/raft_log.h"
-
-enum {
-	/* While a round is open, new reads get the next one after this time. */
-	OVERLAP_MS = 10,
-	/* An unanswered round is followed by another after this time, because its request or reply
-	 * may be lost. */
-	RESEND_MS = 100,
-	/* A read does not wait longer for a follower that catches up: another node has the
-	 * answer. */
-	CATCH_UP_MS_MAX = 60000,
-	/* How many election timeouts a read waits for a leader. */
-	TIMEOUT_ELECTIONS = 4,
-};
 
 void ary_read_index_init(struct ary_read_index *reads, struct ary_cluster *cluster)
 {
@@ -149,7 +137,8 @@ static bool is_round_due_locked(const struct ary_read_index *reads, uint64_t now
 {
 	if (reads->asked == NULL)
 		return reads->waiting != NULL;
-	return now_ms >= reads->sent_ms + (reads->waiting != NULL ? OVERLAP_MS : RESEND_MS);
+	return now_ms >=
+	       reads->sent_ms + (reads->waiting != NULL ? ARY_READ_OVERLAP_MS : ARY_READ_RESEND_MS);
 }
 
 /* Starts the next round, if it is due and a leader is known. Reads that can proceed at once are
@@ -257,7 +246,7 @@ static void take_expired(struct ary_read **list, uint64_t now_ms, uint64_t timeo
 
 void ary_read_index_tick(struct ary_read_index *reads, uint64_t now_ms)
 {
-	uint64_t timeout_ms = TIMEOUT_ELECTIONS * atomic_load(&reads->cluster->election_ms);
+	uint64_t timeout_ms = ARY_REQUEST_ELECTIONS * atomic_load(&reads->cluster->election_ms);
 	struct ary_read *expired = NULL;
 	struct ary_read *ready = NULL;
 
@@ -267,7 +256,7 @@ void ary_read_index_tick(struct ary_read_index *reads, uint64_t now_ms)
 	take_expired(&reads->waiting, now_ms, timeout_ms, &expired);
 	take_expired(&reads->asked, now_ms, timeout_ms, &expired);
 	if (now_ms < reads->progress_ms + timeout_ms)
-		timeout_ms = ary_max_u64(timeout_ms, CATCH_UP_MS_MAX);
+		timeout_ms = ary_max_u64(timeout_ms, ARY_READ_CATCH_UP_MS_MAX);
 	take_expired(&reads->unapplied, now_ms, timeout_ms, &expired);
 	start_round_locked(reads, &ready);
 	ary_mutex_unlock(&reads->lock);

@@ -17,17 +17,12 @@
 #include "base/number.h"
 #include "cluster/cluster_private.h"
 #include "cluster/invariants.h"
+#include "cluster/timeouts.h"
 #include "store/raftlog/raft_log.h"
 #include "store/space/admission.h"
 
 /* The target size of the entries in one message; an atomic batch is never split. */
 enum { MESSAGE_BYTES = 1 << 20 };
-
-/* The least time between resends to a follower that reports a full disk. */
-enum { FULL_BACKOFF_MS = 5000 };
-
-/* How long the commit index waits for the next group, which would carry it for free. */
-enum { ANNOUNCE_MS = 2 };
 
 static struct ary_store *store_of(const struct ary_cluster *cluster)
 {
@@ -88,7 +83,8 @@ static bool read_entries(struct ary_cluster *cluster, size_t to, uint64_t seq,
 	struct ary_store *store = store_of(cluster);
 	struct ary_replicated_log log;
 	struct ary_error err;
-	enum ary_status status = ary_raft_log_read(store, &cluster->readers[to], seq, chunk, &err);
+	enum ary_status status =
+		ary_raft_log_read(store, &cluster->by_peer[to].reader, seq, chunk, &err);
 
 	if (status == ARY_NOT_FOUND) {
 		ary_raft_log_describe(store, &log);
@@ -139,7 +135,7 @@ static struct ary_shared_frames *pack_entries(struct ary_cluster *cluster, size_
 /* Sends the next entries that peer TO lacks, at most up to LAST. False: none were sent. */
 static bool send_entries(struct ary_cluster *cluster, size_t to, uint64_t last)
 {
-	struct ary_pipeline *pipeline = &cluster->pipelines[to];
+	struct ary_pipeline *pipeline = &cluster->by_peer[to].pipeline;
 	const struct ary_replicator_group *group = &cluster->group;
 	struct ary_raft_message message = pipeline->wanted;
 	struct ary_shared_frames *made = NULL;
@@ -187,8 +183,8 @@ static void send_without_entries(struct ary_cluster *cluster, size_t to,
 static void send_ping(struct ary_cluster *cluster, size_t to,
 		      const struct ary_raft_message *message)
 {
-	const struct ary_pipeline *pipeline = &cluster->pipelines[to];
-	struct ary_ping *last = &cluster->pings[to];
+	const struct ary_pipeline *pipeline = &cluster->by_peer[to].pipeline;
+	struct ary_ping *last = &cluster->by_peer[to].ping;
 	struct ary_replicated_log log;
 	/* A ping is due a little early, so that each of libraft's heartbeats brings one.
 	 * Followers take their time from pings, so a clock that was set back cannot wait. */
@@ -217,7 +213,7 @@ static void send_ping(struct ary_cluster *cluster, size_t to,
  * sent. */
 static bool send_wanted(struct ary_cluster *cluster, size_t to)
 {
-	struct ary_pipeline *pipeline = &cluster->pipelines[to];
+	struct ary_pipeline *pipeline = &cluster->by_peer[to].pipeline;
 	uint64_t last = pipeline->wanted.seq + pipeline->wanted.count;
 	bool is_sent = false;
 
@@ -225,7 +221,7 @@ static bool send_wanted(struct ary_cluster *cluster, size_t to)
 	       ary_pipeline_has_room(pipeline, ary_cluster_peer_bytes(cluster)) &&
 	       send_entries(cluster, to, last))
 		is_sent = true;
-	atomic_store(&cluster->inflight_bytes[to], pipeline->bytes);
+	atomic_store(&cluster->by_peer[to].inflight_bytes, pipeline->bytes);
 	return is_sent;
 }
 
@@ -234,11 +230,12 @@ static bool send_wanted(struct ary_cluster *cluster, size_t to)
 static void send_append_entries(struct ary_cluster *cluster, size_t to,
 				struct ary_raft_message *message, uint64_t connection)
 {
-	struct ary_pipeline *pipeline = &cluster->pipelines[to];
+	struct ary_pipeline *pipeline = &cluster->by_peer[to].pipeline;
 
 	ary_pipeline_want(pipeline, message, connection, ary_cluster_now_ms(cluster),
 			  ary_max_u64(cluster->options.election_ms,
-				      cluster->replies[to].is_full ? FULL_BACKOFF_MS : 0));
+				      cluster->by_peer[to].reply.is_full ? ARY_FULL_BACKOFF_MS
+									 : 0));
 	send_ping(cluster, to, message);
 	uint64_t last = pipeline->wanted.seq + pipeline->wanted.count;
 	if (send_wanted(cluster, to))
@@ -280,14 +277,14 @@ static void send_message(struct ary_cluster *cluster, const struct ary_raft_mess
 	/* Reset the pipeline: the follower copies the store, and replication resumes after that
 	 * copy. */
 	if (message->kind == ARY_RAFT_INSTALL_SNAPSHOT)
-		cluster->pipelines[to].connection = 0;
+		cluster->by_peer[to].pipeline.connection = 0;
 	send_without_entries(cluster, to, &copy);
 }
 
 /* Whether the pipeline to peer TO is in use, and its connection has lasted. */
 static bool is_connected(const struct ary_cluster *cluster, size_t to)
 {
-	uint64_t connection = cluster->pipelines[to].connection;
+	uint64_t connection = cluster->by_peer[to].pipeline.connection;
 
 	return connection != 0 && connection == ary_peers_connection(cluster->peers, to);
 }
@@ -295,7 +292,7 @@ static bool is_connected(const struct ary_cluster *cluster, size_t to)
 void ary_cluster_send_group(struct ary_cluster *cluster)
 {
 	for (size_t to = 0; to < ary_peers_count(cluster->peers); to++) {
-		struct ary_pipeline *pipeline = &cluster->pipelines[to];
+		struct ary_pipeline *pipeline = &cluster->by_peer[to].pipeline;
 		struct ary_raft_message *wanted = &pipeline->wanted;
 
 		if (wanted->seq + wanted->count + 1 != cluster->group_first ||
@@ -341,7 +338,7 @@ void ary_cluster_broadcast_commit(struct ary_cluster *cluster)
 
 void ary_cluster_plan_announcement(struct ary_cluster *cluster)
 {
-	cluster->announce_ms = ary_cluster_now_ms(cluster) + ANNOUNCE_MS;
+	cluster->announce_ms = ary_cluster_now_ms(cluster) + ARY_ANNOUNCE_MS;
 	cluster->is_announce_due = false;
 	ary_replicator_run_by(store_of(cluster), cluster->announce_ms);
 }
@@ -378,9 +375,9 @@ static struct ary_pipeline *pipeline_of(struct ary_cluster *cluster,
 					const struct ary_raft_message *result, size_t *to)
 {
 	*to = ary_cluster_peer_of(cluster, result->peer_id);
-	return *to != SIZE_MAX && cluster->pipelines[*to].connection != 0 &&
-			       cluster->pipelines[*to].wanted.term == result->term
-		       ? &cluster->pipelines[*to]
+	return *to != SIZE_MAX && cluster->by_peer[*to].pipeline.connection != 0 &&
+			       cluster->by_peer[*to].pipeline.wanted.term == result->term
+		       ? &cluster->by_peer[*to].pipeline
 		       : NULL;
 }
 
@@ -390,7 +387,7 @@ void ary_cluster_note_result(struct ary_cluster *cluster, const struct ary_raft_
 	struct ary_pipeline *pipeline = pipeline_of(cluster, result, &to);
 
 	if (to != SIZE_MAX)
-		cluster->replies[to] = (struct ary_follower_reply){
+		cluster->by_peer[to].reply = (struct ary_follower_reply){
 			.heard_ms = ary_cluster_now_ms(cluster),
 			.committed = result->committed,
 			.is_full = result->is_full,
@@ -400,7 +397,7 @@ void ary_cluster_note_result(struct ary_cluster *cluster, const struct ary_raft_
 	ary_pipeline_note_result(pipeline, result);
 	if (cluster->group.last > 0 && (cluster->view.voters >> to & 1) != 0 &&
 	    ary_pipeline_is_sending(pipeline))
-		atomic_store(&cluster->uncommitted_ms, cluster->replies[to].heard_ms);
+		atomic_store(&cluster->uncommitted_ms, cluster->by_peer[to].reply.heard_ms);
 }
 
 /* Sends InstallSnapshot if RESULT shows that a follower lacks entries that it has acknowledged, as

@@ -21,23 +21,11 @@
 #include "base/diag.h"
 #include "base/number.h"
 #include "cluster/cluster_private.h"
+#include "cluster/timeouts.h"
 #include "env/thread.h"
 #include "store/core/visibility.h"
 
-enum {
-	CATCH_UP_POLL_MS = 10,
-	/* A leadership transfer gives up when no successor has been reachable for this long. The
-	 * delay leaves time for a reconnect. */
-	NO_SUCCESSOR_MS = 500,
-	/* How long a leadership transfer may take, and how long a group commit may stall before. */
-	TRANSFER_MS = 2000,
-	/* No more forwarded writes are expected after this many round trips without one. Between
-	 * two writes, there is also time for a TCP retransmission. */
-	QUIET_RTTS = 4,
-	RETRANSMIT_MS = 250,
-};
-
-/* ---- The deadline ---- */
+/* ---- The deadline and the gate ---- */
 
 void ary_cluster_set_deadline(struct ary_cluster *cluster, uint64_t timeout_ms)
 {
@@ -50,20 +38,14 @@ void ary_cluster_set_deadline(struct ary_cluster *cluster, uint64_t timeout_ms)
 	ary_cluster_leave(cluster);
 }
 
-bool ary_cluster_may_wait(const struct ary_cluster *cluster)
+void ary_cluster_close_gate(struct ary_cluster *cluster)
 {
-	uint64_t deadline_ms = atomic_load(&cluster->deadline_ms);
-
-	return !atomic_load(&cluster->is_broken) &&
-	       (deadline_ms == 0 || ary_cluster_now_ms(cluster) < deadline_ms);
-}
-
-uint64_t ary_cluster_clamp_due_ms(const struct ary_cluster *cluster, uint64_t now_ms,
-				  uint64_t due_ms)
-{
-	uint64_t deadline_ms = atomic_load(&cluster->deadline_ms);
-
-	return deadline_ms > now_ms ? ary_min_u64(due_ms, deadline_ms) : due_ms;
+	atomic_store(&cluster->is_closed, true);
+	/* Do not wait for a peer that is copying our store: it may have vanished. */
+	ary_peers_abort_copies(cluster->peers);
+	while (!ary_wait_group_wait(&cluster->peer_requests, 1000))
+		continue;
+	ary_forwards_close_uploads(&cluster->forwards);
 }
 
 /* ---- The leader ---- */
@@ -80,7 +62,7 @@ void ary_cluster_advance_catch_up(struct ary_cluster *cluster)
 		bool is_stuck = ((view->full | view->lagging) >> peer & 1) != 0;
 
 		if (peer == cluster->options.peers.self || view->ids[peer] == 0 || is_stuck ||
-		    cluster->replies[peer].committed >= seq ||
+		    cluster->by_peer[peer].reply.committed >= seq ||
 		    !ary_cluster_can_participate(cluster, peer))
 			continue;
 		is_done = false;
@@ -111,7 +93,7 @@ static void await_followers(struct ary_cluster *cluster, struct ary_store *store
 	while (atomic_load(&cluster->catch_up_seq) != 0 && is_leading(cluster) &&
 	       ary_monotonic_ms(cluster->options.env) < end_ms) {
 		ary_replicator_wake(store);
-		ary_thread_sleep(CATCH_UP_POLL_MS);
+		ary_thread_sleep(ARY_STOP_POLL_MS);
 	}
 	if (atomic_exchange(&cluster->catch_up_seq, 0) != 0)
 		ary_diag(ARY_DIAG_WARN, "follower_behind",
@@ -126,7 +108,7 @@ static uint64_t transfer_deadline_ms(const struct ary_cluster *cluster, uint64_t
 {
 	uint64_t no_successor_ms = atomic_load(&cluster->no_successor_ms);
 
-	return no_successor_ms != 0 ? ary_min_u64(end_ms, no_successor_ms + NO_SUCCESSOR_MS)
+	return no_successor_ms != 0 ? ary_min_u64(end_ms, no_successor_ms + ARY_NO_SUCCESSOR_MS)
 				    : end_ms;
 }
 
@@ -139,9 +121,9 @@ static void await_group(struct ary_cluster *cluster, struct ary_store *store, ui
 		uint64_t since_ms = atomic_load(&cluster->uncommitted_ms);
 
 		if (since_ms == 0 ||
-		    ary_cluster_now_ms(cluster) >= ary_min_u64(since_ms + TRANSFER_MS, end_ms))
+		    ary_cluster_now_ms(cluster) >= ary_min_u64(since_ms + ARY_TRANSFER_MS, end_ms))
 			return;
-		ary_thread_sleep(CATCH_UP_POLL_MS);
+		ary_thread_sleep(ARY_STOP_POLL_MS);
 	}
 }
 
@@ -156,7 +138,7 @@ static void step_down(struct ary_cluster *cluster, struct ary_store *store, uint
 	ary_replicator_wake(store);
 	await_group(cluster, store, group_end_ms);
 	uint64_t now_ms = ary_cluster_now_ms(cluster);
-	uint64_t end_ms = now_ms + TRANSFER_MS;
+	uint64_t end_ms = now_ms + ARY_TRANSFER_MS;
 	ary_mutex_lock(&cluster->lock);
 	/* The transfer is complete when this node has heard from the new leader. */
 	uint64_t due_ms = transfer_deadline_ms(cluster, end_ms);
@@ -177,19 +159,19 @@ static void await_forwarded(struct ary_cluster *cluster, uint64_t end_ms)
 	uint64_t quiet_ms = 0;
 
 	for (size_t peer = 0; peer < ary_peers_count(cluster->peers); peer++)
-		quiet_ms =
-			ary_max_u64(quiet_ms, QUIET_RTTS * ary_peers_rtt_ms(cluster->peers, peer));
+		quiet_ms = ary_max_u64(quiet_ms, ARY_STOP_QUIET_RTTS *
+							 ary_peers_rtt_ms(cluster->peers, peer));
 	uint64_t due_ms = ary_cluster_now_ms(cluster) + quiet_ms;
 	do {
 		uint64_t before = count;
 
-		ary_thread_sleep(CATCH_UP_POLL_MS);
+		ary_thread_sleep(ARY_STOP_POLL_MS);
 		count = atomic_load(&forwards->received);
 		bool is_active = count != before;
 		for (size_t peer = 0; peer < ARY_PEERS_MAX; peer++)
 			is_active = is_active || atomic_load(&forwards->held[peer]) > 0;
 		if (is_active)
-			due_ms = ary_cluster_now_ms(cluster) + quiet_ms + RETRANSMIT_MS;
+			due_ms = ary_cluster_now_ms(cluster) + quiet_ms + ARY_RETRANSMIT_MS;
 	} while (ary_cluster_now_ms(cluster) < ary_min_u64(due_ms, end_ms));
 }
 
@@ -229,7 +211,7 @@ static void end_last_read(struct ary_read *read)
 	ary_mutex_unlock(&cluster->lock);
 }
 
-/* Waits at most CATCH_UP_POLL_MS for LAST, the ReadIndex with which this node catches up before a
+/* Waits at most ARY_STOP_POLL_MS for LAST, the ReadIndex with which this node catches up before a
  * shutdown. Returns whether LAST is done. */
 static bool await_last_read(struct last_read *last)
 {
@@ -237,7 +219,7 @@ static bool await_last_read(struct last_read *last)
 
 	ary_mutex_lock(&cluster->lock);
 	if (!last->is_done)
-		(void)ary_cond_wait_ms(&cluster->changed, &cluster->lock, CATCH_UP_POLL_MS);
+		(void)ary_cond_wait_ms(&cluster->changed, &cluster->lock, ARY_STOP_POLL_MS);
 	bool is_done = last->is_done;
 	ary_mutex_unlock(&cluster->lock);
 	return is_done;

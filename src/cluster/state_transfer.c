@@ -19,6 +19,7 @@
 #include "cluster/cluster_private.h"
 #include "cluster/repair/copy_stream.h"
 #include "cluster/repair/install_copy.h"
+#include "cluster/timeouts.h"
 #include "log/filename.h"
 #include "store/archive/retention.h"
 #include "store/core/log_cursor.h"
@@ -29,16 +30,10 @@
 enum {
 	/* A verification sends COPY_WAIT after this many bytes. */
 	CHECK_BYTES = 8 << 20,
-	CONNECT_TIMEOUT_MS = 2000,
-	/* A copy fails if the other node is silent for this long. */
-	SILENCE_MS_MAX = 30000,
 	/* The sender compacts first if its stale bytes exceed STALE_FACTOR times its live bytes by
 	 * STALE_BYTES_MIN. */
 	STALE_FACTOR = 2,
 	STALE_BYTES_MIN = 4 << 20,
-	COMPACTION_POLL_MS = 50,
-	/* How often the receiver tells its peers how far it is. */
-	REPORT_MS = 200,
 };
 
 /* ---- Sending the files ---- */
@@ -136,7 +131,7 @@ static enum ary_status compact(struct sender *sender)
 	while (status == ARY_OK && !ary_store_is_hung(sender->store) &&
 	       ary_store_compaction_find(sender->store, run, &report) &&
 	       report.state == ARY_COMPACTION_RUNNING) {
-		ary_thread_sleep(COMPACTION_POLL_MS);
+		ary_thread_sleep(ARY_JOIN_POLL_MS);
 		status = keep_alive(sender);
 	}
 	ary_mutex_lock(&cluster->lock);
@@ -201,7 +196,7 @@ void ary_cluster_serve_copy(void *context, struct ary_link *link, struct ary_byt
 		return;
 	/* The receiver reads nothing while it syncs, so a stalled connection is not an error. */
 	ary_link_allow_pauses(link);
-	ary_link_set_timeout(link, SILENCE_MS_MAX);
+	ary_link_set_timeout(link, ARY_COPY_SILENCE_MS_MAX);
 	struct sender sender = {.cluster = cluster,
 				.store = store,
 				.request = request,
@@ -278,7 +273,7 @@ static void report_progress(void *context)
 
 	if (now_ms < copy->report_due_ms && progress.bytes != progress.total_bytes)
 		return;
-	copy->report_due_ms = now_ms + REPORT_MS;
+	copy->report_due_ms = now_ms + ARY_REPORT_MS;
 	ary_cluster_broadcast_copy_progress(copy->cluster, progress);
 }
 
@@ -290,10 +285,10 @@ static enum ary_status await_sender(struct copy *copy, struct ary_copy_frame *ou
 	bool may_be_silent = cluster->has_data && cluster->node.source_id != copy->source_id;
 	enum ary_status status;
 
-	ary_link_set_timeout(copy->stream.link, may_be_silent ? 0 : SILENCE_MS_MAX);
+	ary_link_set_timeout(copy->stream.link, may_be_silent ? 0 : ARY_COPY_SILENCE_MS_MAX);
 	do {
 		status = ary_copy_stream_receive_frame(&copy->stream, out);
-		ary_link_set_timeout(copy->stream.link, SILENCE_MS_MAX);
+		ary_link_set_timeout(copy->stream.link, ARY_COPY_SILENCE_MS_MAX);
 	} while (status == ARY_OK && out->kind == ARY_FRAME_COPY_WAIT);
 	return status;
 }
@@ -421,14 +416,14 @@ enum ary_status ary_cluster_copy_from(struct ary_cluster *cluster, size_t from, 
 	struct ary_copy_stream *stream = &copy.stream;
 	uint64_t begun_ms = ary_monotonic_ms(cluster->options.env);
 	enum ary_status status = ary_link_connect(ary_peers_address(cluster->peers, from),
-						  &peers->keys, CONNECT_TIMEOUT_MS, &stream->link,
-						  err);
+						  &peers->keys, ARY_CONNECT_TIMEOUT_MS,
+						  &stream->link, err);
 
 	*has_advanced_out = false;
 	if (status != ARY_OK)
 		return status;
 	ary_mutex_lock(&cluster->lock);
-	copy.source_id = cluster->hellos[from].id;
+	copy.source_id = cluster->by_peer[from].hello.id;
 	ary_mutex_unlock(&cluster->lock);
 	ary_link_allow_pauses(stream->link);
 	stream->block = ary_alloc(ARY_COPY_BLOCK_BYTES);

@@ -6,18 +6,9 @@
 
 #include "base/number.h"
 #include "cluster/cluster_private.h"
+#include "cluster/timeouts.h"
 #include "store/feed/feed.h"
 #include "store/raftlog/raft_log.h"
-
-enum {
-	/* How often the leader broadcasts its progress report. */
-	BROADCAST_MS = 200,
-	/* A write that waits longer than this for a quorum is reported as a stall. */
-	COMMIT_MS_MAX = 2000,
-	/* A node counts as cut off after this many election timeouts. */
-	CUT_OFF_ELECTIONS = 10,
-	CUT_OFF_MS_MIN = 10000,
-};
 
 /* The leader's progress report is a list of number pairs that begin with a member id. A pair that
  * begins with this tag instead has the id of a lagging member as its second number. No member has
@@ -37,7 +28,7 @@ static enum ary_cluster_stall find_stall(struct ary_cluster *cluster, uint64_t n
 	ary_cluster_view(cluster, &view);
 	if ((view.full >> cluster->options.peers.self & 1) != 0)
 		return ARY_STALL_LEADER_FULL;
-	bool is_waiting = since_ms != 0 && now_ms >= since_ms + COMMIT_MS_MAX;
+	bool is_waiting = since_ms != 0 && now_ms >= since_ms + ARY_STALL_MS;
 	return is_waiting || 2 * view.writable_voters <= view.voter_count ? ARY_STALL_NO_QUORUM
 									  : ARY_STALL_NONE;
 }
@@ -77,7 +68,7 @@ void ary_cluster_broadcast_progress(struct ary_cluster *cluster, uint64_t now_ms
 	struct ary_view view;
 	size_t start;
 
-	if (now_ms < cluster->progress.broadcast_ms + BROADCAST_MS)
+	if (now_ms < cluster->progress.broadcast_ms + ARY_REPORT_MS)
 		return;
 	ary_cluster_view(cluster, &view);
 	if (!view.is_leader)
@@ -273,7 +264,7 @@ void ary_cluster_advance_replicated_seq(struct ary_cluster *cluster)
 static bool has_lost_data_locked(const struct ary_cluster *cluster, size_t peer)
 	ARY_REQUIRES(&cluster->lock)
 {
-	const struct ary_hello *hello = &cluster->hellos[peer];
+	const struct ary_hello *hello = &cluster->by_peer[peer].hello;
 	uint64_t id = cluster->view.ids[peer];
 
 	if (peer != cluster->options.peers.self)
@@ -281,7 +272,7 @@ static bool has_lost_data_locked(const struct ary_cluster *cluster, size_t peer)
 	/* While this node has no store, it does not know the member id for its own address. Take
 	 * that id from the HELLO frames of the peers. */
 	for (size_t other = 0; id == 0 && other < ARY_PEERS_MAX; other++)
-		id = cluster->hellos[other].known_as;
+		id = cluster->by_peer[other].hello.known_as;
 	return id != 0 && id != cluster->node.id;
 }
 
@@ -313,7 +304,7 @@ bool ary_cluster_handle_copy_progress(struct ary_cluster *cluster, size_t from,
 	if (wire.is_bad)
 		return false;
 	ary_mutex_lock(&cluster->lock);
-	cluster->hellos[from].copied = progress;
+	cluster->by_peer[from].hello.copied = progress;
 	ary_mutex_unlock(&cluster->lock);
 	return true;
 }
@@ -324,7 +315,7 @@ bool ary_cluster_handle_copy_progress(struct ary_cluster *cluster, size_t from,
 static void add_copy_locked(const struct ary_cluster *cluster, size_t peer,
 			    struct ary_cluster_member *out) ARY_REQUIRES(&cluster->lock)
 {
-	const struct ary_hello *hello = &cluster->hellos[peer];
+	const struct ary_hello *hello = &cluster->by_peer[peer].hello;
 	bool is_self = peer == cluster->options.peers.self;
 	bool has_reported = hello->copied.bytes > 0 || hello->copied.total_bytes > 0;
 
@@ -357,9 +348,9 @@ static void add_member_locked(struct ary_cluster *cluster, size_t peer,
 	add_copy_locked(cluster, peer, member);
 	snprintf(member->version, sizeof(member->version), "%s",
 		 peer == cluster->options.peers.self ? cluster->options.version
-						     : cluster->hellos[peer].version);
+						     : cluster->by_peer[peer].hello.version);
 	member->knows_placement = peer == cluster->options.peers.self ||
-				  cluster->hellos[peer].format >=
+				  cluster->by_peer[peer].hello.format >=
 					  ARY_FORMAT_VERSION_REPLICATED_SHARDED;
 	member->has_clock = (cluster->clocks.known >> peer & 1) != 0;
 	member->ahead_ms = ary_clock_skew_ahead_ms(cluster, peer);
@@ -434,8 +425,8 @@ void ary_cluster_describe(struct ary_cluster *cluster, struct ary_cluster_state 
 bool ary_cluster_is_cut_off(struct ary_cluster *cluster)
 {
 	const struct ary_view *view = &cluster->view;
-	uint64_t limit_ms =
-		ary_max_u64(CUT_OFF_ELECTIONS * atomic_load(&cluster->election_ms), CUT_OFF_MS_MIN);
+	uint64_t limit_ms = ary_max_u64(ARY_CUT_OFF_ELECTIONS * atomic_load(&cluster->election_ms),
+					ARY_CUT_OFF_MS_MIN);
 	struct ary_store *store = ary_cluster_enter(cluster);
 
 	if (store == NULL)

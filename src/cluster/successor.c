@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Leadership transfer: chooses the next leader, when this one stops or its clock is wrong. */
 #include "cluster/cluster_private.h"
-
-/* While this leader's clock is wrong, the pause between its attempts to transfer leadership. */
-enum { TRANSFER_RETRY_MS = 10000 };
+#include "cluster/timeouts.h"
 
 /* Returns the peer index of the best next leader: the reachable voter with the highest match index.
  * This node and the peers in the bit mask EXCEPT are not considered. Returns SIZE_MAX if there is
@@ -56,6 +54,7 @@ enum ary_status ary_cluster_yield_if_clock_wrong(struct ary_cluster *cluster, st
 	/* A transfer in progress blocks writes. Pause before the next attempt, so that writes can
 	 * proceed if this one fails. */
 	if (!ary_raft_may_write(raft))
-		cluster->clocks.transfer_due_ms = ary_cluster_now_ms(cluster) + TRANSFER_RETRY_MS;
+		cluster->clocks.transfer_due_ms = ary_cluster_now_ms(cluster) +
+						  ARY_TRANSFER_RETRY_MS;
 	return status;
 }

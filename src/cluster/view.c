@@ -6,6 +6,7 @@
 #include "base/diag.h"
 #include "base/number.h"
 #include "cluster/cluster_private.h"
+#include "cluster/timeouts.h"
 #include "store/raftlog/raft_log.h"
 #include "store/space/admission.h"
 
@@ -24,30 +25,23 @@ static void report_leader(const struct ary_cluster *cluster, const struct ary_vi
 			 leader->address, view->term, view->is_leader ? "true" : "false");
 }
 
-enum {
-	/* A follower counts as unresponsive, perhaps paused, after this many election timeouts of
-	 * silence. It must be more than one, or a leader could report a stall although a quorum
-	 * still answers it. */
-	SILENT_ELECTIONS = 2,
-	SILENT_MS_MIN = 2000,
-};
-
 static uint64_t silent_ms_max(const struct ary_cluster *cluster)
 {
-	return ary_max_u64(SILENT_ELECTIONS * atomic_load(&cluster->election_ms), SILENT_MS_MIN);
+	return ary_max_u64(ARY_SILENT_FOLLOWER_ELECTIONS * atomic_load(&cluster->election_ms),
+			   ARY_SILENT_FOLLOWER_MS_MIN);
 }
 
 /* Marks PEER as lagging in VIEW if it does not answer, or does not get the committed entries in
  * time. Lag is measured in time, because under load a follower always lacks some entries. */
 static void check_lag(struct ary_cluster *cluster, size_t peer, struct ary_view *view)
 {
-	struct ary_lag_goal *goal = &cluster->goals[peer];
+	struct ary_lag_goal *goal = &cluster->by_peer[peer].goal;
 	uint64_t now_ms = ary_monotonic_ms(cluster->options.env);
 	bool is_watched = view->is_leader && cluster->view.is_leader &&
 			  peer != cluster->options.peers.self &&
 			  cluster->view.ids[peer] == view->ids[peer];
 
-	if (!is_watched || (cluster->replies[peer].heard_ms >= goal->set_ms &&
+	if (!is_watched || (cluster->by_peer[peer].reply.heard_ms >= goal->set_ms &&
 			    view->match_seqs[peer] >= goal->seq))
 		*goal = (struct ary_lag_goal){.seq = view->committed, .set_ms = now_ms};
 	view->lagging |= (uint32_t)(now_ms - goal->set_ms > silent_ms_max(cluster)) << peer;
@@ -57,7 +51,7 @@ static void check_lag(struct ary_cluster *cluster, size_t peer, struct ary_view 
  * entry now. */
 static void check_disk(struct ary_cluster *cluster, size_t peer, struct ary_view *view)
 {
-	const struct ary_follower_reply *reply = &cluster->replies[peer];
+	const struct ary_follower_reply *reply = &cluster->by_peer[peer].reply;
 	uint64_t silent_ms = silent_ms_max(cluster);
 	bool is_self = peer == cluster->options.peers.self;
 	bool is_full = is_self ? ary_space_ask_cached(atomic_load(&cluster->store)) ==
@@ -107,29 +101,6 @@ static void fill_members(struct ary_cluster *cluster, struct ary_view *view)
 	}
 }
 
-bool ary_cluster_is_reachable(const struct ary_cluster *cluster, size_t peer)
-{
-	return peer != SIZE_MAX && ary_peers_is_connected(cluster->peers, peer) &&
-	       ary_peers_has_incoming(cluster->peers, peer);
-}
-
-/* Whether the HELLO of PEER says that it knows this node as a member of its cluster. */
-static bool is_known_at(struct ary_cluster *cluster, size_t peer)
-{
-	const struct ary_hello *hello = &cluster->hellos[peer];
-
-	ary_mutex_lock(&cluster->lock);
-	bool is_known = hello->cluster != 0 && hello->cluster == cluster->node.cluster &&
-			hello->known_as == cluster->node.id;
-	ary_mutex_unlock(&cluster->lock);
-	return is_known;
-}
-
-bool ary_cluster_can_participate(struct ary_cluster *cluster, size_t peer)
-{
-	return ary_cluster_is_reachable(cluster, peer) && is_known_at(cluster, peer);
-}
-
 static bool accepts_control(struct ary_cluster *cluster, size_t peer)
 {
 	return ary_cluster_id_at(cluster, peer) != 0 &&
@@ -145,7 +116,7 @@ static void update_connections(struct ary_cluster *cluster, const struct ary_vie
 		/* Also answer a non-member that knows this node as a member of its cluster. That
 		 * peer may have joined while this node was down, or must learn of its removal. */
 		bool is_wanted = view->ids[peer] != 0 ||
-				 (is_known_at(cluster, peer) &&
+				 (ary_cluster_is_known_at(cluster, peer) &&
 				  ary_peers_has_incoming(cluster->peers, peer)) ||
 				 ary_membership_is_adding(&cluster->membership, peer);
 

@@ -25,12 +25,8 @@
 /* A node that takes no data for this long counts as gone. */
 enum { SEND_TIMEOUT_MS = 5000 };
 
-/* TCP_USER_TIMEOUT: a node that acknowledges nothing for this long counts as gone. Otherwise TCP's
- * retransmission backoff would notice late that the network works again. */
-enum { ACK_TIMEOUT_MS = 3000 };
-
 /* Idle seconds before the first TCP keep-alive probe, and between probes. TCP gives up only after
- * ACK_TIMEOUT_MS, so one lost probe does no harm. */
+ * ARY_LINK_ACK_TIMEOUT_MS, so one lost probe does no harm. */
 enum { KEEPALIVE_S = 1 };
 
 /* The timeout after ary_link_allow_pauses: the other node may wait this long for its disk. */
@@ -85,7 +81,7 @@ static void set_options(int fd)
 	} rows[] = {
 		{IPPROTO_TCP, TCP_NODELAY, 1},
 		{IPPROTO_TCP, TCP_NOTSENT_LOWAT, UNSENT_BYTES},
-		{IPPROTO_TCP, TCP_USER_TIMEOUT, ACK_TIMEOUT_MS},
+		{IPPROTO_TCP, TCP_USER_TIMEOUT, ARY_LINK_ACK_TIMEOUT_MS},
 		{SOL_SOCKET, SO_KEEPALIVE, 1},
 		{IPPROTO_TCP, TCP_KEEPIDLE, KEEPALIVE_S},
 		{IPPROTO_TCP, TCP_KEEPINTVL, KEEPALIVE_S},

@@ -15,6 +15,10 @@
 
 enum { ARY_LINK_KEY_BYTES = 32 };
 
+/* TCP_USER_TIMEOUT: a node that acknowledges nothing for this long counts as gone. Otherwise TCP's
+ * retransmission backoff would notice late that the network works again. */
+enum { ARY_LINK_ACK_TIMEOUT_MS = 3000 };
+
 struct ary_link_key {
 	uint8_t bytes[ARY_LINK_KEY_BYTES];
 };

@@ -28,7 +28,7 @@ function add_call(caller, symbol,   callee) {
 		if (!(symbol in hook))
 			print caller " calls " symbol " of " callee ", in a higher folder"
 	}
-	if (caller ~ /^(api|store)\//)
+	if (caller ~ /^(api|cluster|store)\//)
 		callees[caller] = callees[caller] " " callee
 }
 

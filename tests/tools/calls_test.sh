@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
 # Promise: no file calls a function of a higher folder of its layer (build-aux/LAYERS), except those
-# of the header `hooks`, and no cycle of calls in api/ or store/ has more than 5 files. tidy sees
-# only includes, and a public header declares functions of all folders. So this test reads the
-# symbols of the objects. Both checks can fail.
+# of the header `hooks`, and no cycle of calls in api/, cluster/ or store/ has more than 5 files.
+# tidy sees only includes, and a public header declares functions of all folders. So this test reads
+# the symbols of the objects. Both checks can fail.
 # Tier: plain
 set -euo pipefail
 # shellcheck source=tests/lib/assert.sh

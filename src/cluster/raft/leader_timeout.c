@@ -6,14 +6,7 @@
 #include <raft.h>
 
 #include "base/number.h"
-
-/* A node can defer to the other nodes, so that they stand for election first. It then waits this
- * many more election timeouts before it becomes a candidate. */
-enum { DEFERRED_ELECTIONS = 4 };
-
-/* A non-voter forgets a silent leader after this many election timeouts. By then, a voter would
- * have become a candidate. */
-enum { SILENT_ELECTIONS_MAX = 2 };
+#include "cluster/timeouts.h"
 
 static bool is_voter(const struct raft *raft)
 {
@@ -32,7 +25,8 @@ static uint64_t forget_ms(const struct raft *raft, const struct ary_leader_timeo
 	if (raft->state != RAFT_FOLLOWER || raft->follower_state.current_leader.id == 0)
 		return UINT64_MAX;
 	if (!is_voter(raft))
-		return timeout->heard_ms + (uint64_t)SILENT_ELECTIONS_MAX * raft->election_timeout;
+		return timeout->heard_ms +
+		       (uint64_t)ARY_SILENT_LEADER_ELECTIONS * raft->election_timeout;
 	/* With `defers`, this voter delays its own candidacy, so libraft would keep the silent
 	 * leader and reject other nodes' vote requests. Forget the leader after one election
 	 * timeout: no other node requests a vote earlier. */
@@ -45,7 +39,7 @@ uint64_t ary_leader_timeout_due_ms(const struct raft *raft,
 	uint64_t due_ms = raft_timeout(raft);
 
 	if (timeout->defers && raft->state != RAFT_LEADER)
-		due_ms += (uint64_t)DEFERRED_ELECTIONS * raft->election_timeout;
+		due_ms += (uint64_t)ARY_DEFERRED_ELECTIONS * raft->election_timeout;
 	return ary_min_u64(due_ms, forget_ms(raft, timeout));
 }
 

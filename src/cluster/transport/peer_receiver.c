@@ -8,14 +8,12 @@
 #include "base/alloc.h"
 #include "base/diag.h"
 #include "base/number.h"
+#include "cluster/timeouts.h"
 #include "cluster/transport/peers_private.h"
 #include "net/client_address.h"
 
 enum {
 	HELLO_BYTES_MAX = ARY_FRAME_BODY_START_BYTES,
-	/* The timeout for the handshake and the first frame of an incoming connection. */
-	OPEN_TIMEOUT_MS = 2000,
-	BUSY_PAUSE_MS = 100,
 	/* The most incoming connections. Each takes a thread, even if its sender is unknown. */
 	INCOMING_MAX = (ARY_CHANNELS + 1) * ARY_PEERS_MAX,
 };
@@ -209,8 +207,8 @@ static void run_receiver(void *context)
 	char address[ARY_CLIENT_ADDRESS_BYTES];
 
 	ary_client_address_get(incoming->fd, (struct ary_bytes){NULL, 0}, address);
-	if (ary_link_accept(incoming->fd, &peers->options.keys, OPEN_TIMEOUT_MS, &link, &err) !=
-	    ARY_OK) {
+	if (ary_link_accept(incoming->fd, &peers->options.keys, ARY_CONNECT_TIMEOUT_MS, &link,
+			    &err) != ARY_OK) {
 		(void)ary_error_wrap(&err, err.status, "from %s", address);
 		/* Log an I/O error only at debug level. An unreachable node is reported once
 		 * elsewhere, and should not cause a warning for each failed connection. */
@@ -304,7 +302,8 @@ void ary_peers_run_acceptor(void *context)
 		if (status == ARY_BUSY) {
 			ary_poller_remove(&peers->sockets, peers->listen_fd);
 			do
-				(void)ary_poller_wait_for(&peers->sockets, BUSY_PAUSE_MS, peers);
+				(void)ary_poller_wait_for(&peers->sockets, ARY_ACCEPT_PAUSE_MS,
+							  peers);
 			while (!ary_poller_want(&peers->sockets, peers->listen_fd, peers,
 						ARY_WANT_READ, false));
 		}

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/memory/memory.h"
 #include "base/number.h"
+#include "cluster/timeouts.h"
 
 enum {
 	/* The size limit of the send queue. It is more than can be in flight to a healthy peer: the
@@ -13,15 +14,6 @@ enum {
 	PENDING_BYTES_MAX = ARY_FRAME_BYTES_MAX + (32 << 20),
 	/* The same limit with little memory, in caps. Flow control keeps the queue far below it. */
 	PENDING_CAPS_MAX = 4,
-	OPEN_TIMEOUT_MS = 2000,
-	/* Exponential backoff: the first pause after a failed connect. Each further failure doubles
-	 * it. */
-	RETRY_MS = 50,
-	RETRY_MS_MAX = 1000,
-	/* How often an idle sender checks whether the peer has closed the connection. */
-	POLL_MS = 200,
-	/* At shutdown, how long the peer may take to receive the last frames. */
-	LINGER_MS = 500,
 };
 
 /* Appends to FRAME the HELLO, the first frame of a connection. It has this node's name, and the
@@ -63,8 +55,8 @@ static void open_link(struct ary_peer_sender *sender)
 	struct ary_buf hello = {0};
 	struct ary_error err;
 	bool tells_loss = false;
-	enum ary_status status =
-		ary_link_connect(&sender->address, &options->keys, OPEN_TIMEOUT_MS, &link, &err);
+	enum ary_status status = ary_link_connect(&sender->address, &options->keys,
+						  ARY_CONNECT_TIMEOUT_MS, &link, &err);
 
 	if (status == ARY_OK && (!put_hello(sender, &hello, &tells_loss) ||
 				 ary_link_send(link, hello.data, hello.size, &err) != ARY_OK)) {
@@ -80,8 +72,8 @@ static void open_link(struct ary_peer_sender *sender)
 	else if (tells_loss)
 		sender->has_lost_frames = false;
 	sender->is_reconnecting = false;
-	uint64_t pause_ms = ary_max_u64(sender->retry_ms, RETRY_MS);
-	sender->retry_ms = link == NULL ? ary_min_u64(2 * pause_ms, RETRY_MS_MAX) : 0;
+	uint64_t pause_ms = ary_max_u64(sender->retry_ms, ARY_CONNECT_RETRY_MS);
+	sender->retry_ms = link == NULL ? ary_min_u64(2 * pause_ms, ARY_CONNECT_RETRY_MS_MAX) : 0;
 	if (link == NULL && !sender->is_paused && !sender->stopping)
 		(void)ary_cond_wait_ms(&sender->changed, &sender->lock, pause_ms);
 	ary_mutex_unlock(&sender->lock);
@@ -126,7 +118,7 @@ static bool take_pending(struct ary_peer_sender *sender, struct ary_outbox *fram
 	ary_mutex_lock(&sender->lock);
 	sender->is_waiting = true;
 	while (!has_work_locked(sender)) {
-		if (!ary_cond_wait_ms(&sender->changed, &sender->lock, POLL_MS))
+		if (!ary_cond_wait_ms(&sender->changed, &sender->lock, ARY_SENDER_POLL_MS))
 			sender->must_reconnect = sender->must_reconnect ||
 						 ary_link_is_closed(sender->link);
 	}
@@ -332,7 +324,7 @@ void ary_peer_sender_release(struct ary_peer_sender *sender)
 	ary_cond_signal(&sender->changed);
 	/* Give the thread time to send the last replies to the peer. */
 	while (sender->thread.running && !sender->has_ended &&
-	       ary_cond_wait_ms(&sender->changed, &sender->lock, LINGER_MS))
+	       ary_cond_wait_ms(&sender->changed, &sender->lock, ARY_SENDER_LINGER_MS))
 		continue;
 	if (sender->link != NULL)
 		ary_link_shutdown(sender->link);

@@ -100,11 +100,11 @@ TEST(fenced_update_fails_as_unsupported_if_the_leader_is_too_old)
 
 	ary_mutex_lock(&cluster->lock);
 	cluster->node.cluster = 1;
-	cluster->hellos[1] = (struct ary_hello){.is_known = true,
-						.id = 7,
-						.cluster = 1,
-						.last_op = ARY_WRITE_UPDATE,
-						.protocol = ARY_PROTOCOL_QUOTA};
+	cluster->by_peer[1].hello = (struct ary_hello){.is_known = true,
+						       .id = 7,
+						       .cluster = 1,
+						       .last_op = ARY_WRITE_UPDATE,
+						       .protocol = ARY_PROTOCOL_QUOTA};
 	cluster->view = (struct ary_view){.term = 2, .leader = 7};
 	ary_mutex_unlock(&cluster->lock);
 	ary_forwards_propose(&cluster->forwards, &fenced);
@@ -131,7 +131,7 @@ static int follow_silent_leader(void)
 		ary_thread_sleep(1);
 	ary_mutex_lock(&cluster->lock);
 	cluster->node.cluster = 1;
-	cluster->hellos[peer] = (struct ary_hello){.is_known = true, .id = 7, .cluster = 1};
+	cluster->by_peer[peer].hello = (struct ary_hello){.is_known = true, .id = 7, .cluster = 1};
 	cluster->view = (struct ary_view){.term = 2, .leader = 7};
 	ary_mutex_unlock(&cluster->lock);
 	cluster->forwards.ready_term = 2;
@@ -307,7 +307,7 @@ TEST(forwarded_write_waits_while_the_old_leader_still_sends_and_no_new_one_is_el
 		set_leader(0);
 		for (answers = 0; answers == 0; seconds++) {
 			if (seconds <= 4)
-				cluster->controls[1].data_ms = ary_cluster_now_ms(cluster);
+				cluster->by_peer[1].control.data_ms = ary_cluster_now_ms(cluster);
 			ary_peer_health_check_data(cluster, 1, has_successor);
 			pass_seconds(1);
 		}

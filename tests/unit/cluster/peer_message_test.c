@@ -202,11 +202,11 @@ TEST(snapshot_progress_is_refused_if_truncated_and_is_reset_by_a_new_handshake)
 		assert_int_equal(ary_cluster_handle_copy_progress(cluster, PEER,
 								  ary_buf_view(&body)),
 				 body.size >= 16);
-	assert_int_equal(cluster->hellos[PEER].copied.bytes, 3);
-	assert_int_equal(cluster->hellos[PEER].copied.total_bytes, 4);
+	assert_int_equal(cluster->by_peer[PEER].hello.copied.bytes, 3);
+	assert_int_equal(cluster->by_peer[PEER].hello.copied.total_bytes, 4);
 	assert_true(ary_cluster_put_hello(cluster, 0, &body));
 	assert_true(ary_cluster_handle_hello(cluster, PEER, ary_buf_view(&body)));
-	assert_int_equal(cluster->hellos[PEER].copied.total_bytes, 0);
+	assert_int_equal(cluster->by_peer[PEER].hello.copied.total_bytes, 0);
 	ary_buf_release(&body);
 }
 

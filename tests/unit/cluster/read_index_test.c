@@ -15,7 +15,7 @@ static struct ary_cluster *cluster;
 
 static void admit(size_t peer, uint64_t id)
 {
-	cluster->hellos[peer] =
+	cluster->by_peer[peer].hello =
 		(struct ary_hello){.is_known = true, .id = id, .cluster = CLUSTER_ID};
 	cluster->view.ids[peer] = id;
 }
