@@ -2360,6 +2360,7 @@ paths:
         for its last node. A server that is not in a cluster responds with 404.
       parameters:
         - $ref: '#/components/parameters/CopyProgress'
+        - $ref: '#/components/parameters/Room'
       responses:
         '200':
           $ref: '#/components/responses/Cluster'
@@ -2389,6 +2390,7 @@ paths:
       summary: The same as GET, without the body.
       parameters:
         - $ref: '#/components/parameters/CopyProgress'
+        - $ref: '#/components/parameters/Room'
       responses:
         '200':
           $ref: '#/components/responses/Cluster'
@@ -4242,6 +4244,14 @@ components:
       required: false
       allowEmptyValue: true
       description: Also report which nodes are copying the store, and how far they are.
+      schema:
+        type: boolean
+    Room:
+      name: room
+      in: query
+      required: false
+      allowEmptyValue: true
+      description: Also report how much more each node can hold.
       schema:
         type: boolean
     MemoryState:
@@ -8789,6 +8799,21 @@ components:
           description: |
             Clock skew: how many milliseconds the node's clock is ahead of the responding node's. Negative if it is
             behind, `null` if that is not known.
+        room:
+          type: [object, 'null']
+          description: Only with `room`. `null` if the node is down, or runs a version that reports none.
+          required: [disk_bytes, memory_bytes, stopped_by]
+          properties:
+            disk_bytes:
+              $ref: '#/components/schemas/Count'
+              description: The room for values. It counts history and stale data, but not the reserve for deletes.
+            memory_bytes:
+              type: [integer, 'null']
+              description: The room for new keys. `null` if the node has no memory limit.
+            stopped_by:
+              type: [string, 'null']
+              description: |
+                `disk` or `memory` if the node replicates no more writes because that is full. Otherwise `null`.
         copying:
           type: [object, 'null']
           description: Only with `progress`. `null` unless the node is copying the store, or is opening its copy.

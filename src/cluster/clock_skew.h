@@ -32,10 +32,7 @@ struct ary_clock_skew {
 	uint64_t stepped_ms[ARY_PEERS_MAX];
 	uint32_t known; /* bit mask of the peers whose offset is known */
 	/* Commit thread only: */
-	uint64_t due_ms; /* when to probe again */
-	/* this node does not transfer its leadership because of a wrong clock again before this
-	 * time */
-	uint64_t transfer_due_ms;
+	uint64_t due_ms;	 /* when to probe again */
 	int64_t store_offset_ms; /* the store's time minus our monotonic clock */
 	uint32_t reported;	 /* bit mask of the peers whose skew was logged */
 	uint32_t wrong;		 /* bit mask of the voters whose clock is wrong */

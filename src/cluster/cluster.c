@@ -7,6 +7,7 @@
 #include "base/number.h"
 #include "cluster/cluster_private.h"
 #include "cluster/timeouts.h"
+#include "store/space/admission.h"
 
 uint64_t ary_cluster_id_at_locked(const struct ary_cluster *cluster, size_t peer)
 {
@@ -57,6 +58,8 @@ static bool computes_updates(struct ary_cluster *cluster, size_t peer)
 
 bool ary_cluster_lacks(struct ary_cluster *cluster, size_t peer, enum ary_protocol protocol)
 {
+	if (peer == SIZE_MAX)
+		return false;
 	ary_mutex_lock(&cluster->lock);
 	bool lacks = cluster->by_peer[peer].hello.is_known &&
 		     cluster->by_peer[peer].hello.protocol < protocol;
@@ -145,6 +148,18 @@ bool ary_cluster_is_known_at(struct ary_cluster *cluster, size_t peer)
 bool ary_cluster_can_participate(struct ary_cluster *cluster, size_t peer)
 {
 	return ary_cluster_is_reachable(cluster, peer) && ary_cluster_is_known_at(cluster, peer);
+}
+
+bool ary_cluster_is_disk_full(struct ary_cluster *cluster)
+{
+	return ary_space_ask_cached(atomic_load(&cluster->store)) == ARY_SPACE_FULL ||
+	       (cluster->room.stranded_seq != 0 && cluster->room.own.stop == ARY_ROOM_STOP_DISK);
+}
+
+uint64_t ary_cluster_silent_ms_max(const struct ary_cluster *cluster)
+{
+	return ary_max_u64(ARY_SILENT_FOLLOWER_ELECTIONS * atomic_load(&cluster->election_ms),
+			   ARY_SILENT_FOLLOWER_MS_MIN);
 }
 
 uint64_t ary_cluster_data_timeout_ms(const struct ary_cluster *cluster)

@@ -33,6 +33,7 @@
 #include "cluster/transport/peers.h"
 #include "env/env.h"
 #include "log/members.h"
+#include "store/core/room.h"
 #include "store/store.h"
 
 struct ary_cluster;
@@ -103,6 +104,14 @@ struct ary_copy_progress {
 	uint64_t total_bytes; /* 0: the sender does not say */
 };
 
+/* How much more a member can hold, by its last report. */
+struct ary_member_room {
+	bool is_known;
+	uint64_t disk_bytes;   /* of values */
+	uint64_t memory_bytes; /* of new keys; UINT64_MAX: no limit */
+	enum ary_room_stop stop;
+};
+
 struct ary_cluster_member {
 	char address[ARY_MEMBER_ADDRESS_BYTES];
 	uint64_t seq; /* the member's match index, as the leader knows it; 0: unknown */
@@ -118,6 +127,7 @@ struct ary_cluster_member {
 	bool is_lagging;
 	bool is_copying; /* the member is copying a store, or is opening its copy */
 	struct ary_copy_progress copied;
+	struct ary_member_room room;
 	char version[ARY_VERSION_BYTES]; /* the member's program version; empty: unknown */
 	/* the node's program version supports sharding, according to its HELLO frame */
 	bool knows_placement;
@@ -130,6 +140,7 @@ enum ary_cluster_stall {
 	ARY_STALL_NONE,
 	ARY_STALL_LEADER_FULL, /* the disk of the leader is full */
 	ARY_STALL_NO_QUORUM,   /* no quorum acknowledges writes */
+	ARY_STALL_QUORUM_FULL, /* no quorum has disk space for values, but deletes work */
 };
 
 struct ary_cluster_state {
@@ -153,12 +164,21 @@ struct ary_cluster_state {
 void ary_cluster_describe(struct ary_cluster *cluster, struct ary_cluster_state *out);
 
 /* Whether this node has been cut off from new writes for much longer than an election takes: it
- * has no leader, or it lags because its disk is full or hangs. A node that only catches up slowly
+ * has no leader, or it lags because it is full or hangs. A node that only catches up slowly
  * is not cut off. Threads: any. */
 bool ary_cluster_is_cut_off(struct ary_cluster *cluster);
 
-/* Whether the disk of the node that has reported STATE is full. */
-bool ary_cluster_has_full_disk(const struct ary_cluster_state *state);
+/* Returns "disk" or "memory" if MEMBER takes no entries because that is full; else NULL. */
+const char *ary_cluster_full_resource(const struct ary_cluster_member *member);
+
+/* The same for the node that has reported STATE. */
+const char *ary_cluster_own_full_resource(const struct ary_cluster_state *state);
+
+/* Whether the disk of MEMBER has no room for values. */
+bool ary_cluster_lacks_disk(const struct ary_cluster_member *member);
+
+/* Appends to the text of ERR which members lack disk space, and which have stopped for memory. */
+void ary_cluster_name_full(const struct ary_cluster_state *state, struct ary_error *err);
 
 /* Leadership transfer for a shutdown: if this node is the leader, lets its followers catch up, and
  * then makes another voter the leader. Waits at most 2 s for the new leader. The writes that a

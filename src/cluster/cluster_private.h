@@ -15,6 +15,7 @@
 #include "cluster/raft/raft.h"
 #include "cluster/read_index.h"
 #include "cluster/repair/kept_file.h"
+#include "cluster/room.h"
 #include "cluster/transport/inbox.h"
 #include "cluster/transport/pipeline.h"
 #include "env/thread.h"
@@ -28,7 +29,8 @@ enum ary_protocol {
 	ARY_PROTOCOL_FENCE = 3,	  /* takes a forwarded update in a batch with a Check */
 	ARY_PROTOCOL_CONTROL = 4, /* accepts a control channel, and pings */
 	ARY_PROTOCOL_ORDER = 5,	  /* sends the `position` of a forwarded write */
-	ARY_PROTOCOL_LATEST = ARY_PROTOCOL_ORDER,
+	ARY_PROTOCOL_ROOM = 6,	  /* reports its room */
+	ARY_PROTOCOL_LATEST = ARY_PROTOCOL_ROOM,
 };
 
 /* What a peer has said about itself in its HELLO frame. */
@@ -70,6 +72,7 @@ struct ary_view {
 	int voter_count;
 	/* Bit mask of the peers with a full disk. A follower knows only its own bit. */
 	uint32_t full;
+	bool is_quorum_full; /* no quorum of the followers has room for values; leader only */
 	uint32_t lagging;    /* bit mask of the peers that do not keep up; leader only */
 	int writable_voters; /* how many voters could store an entry now; set only on the leader */
 };
@@ -131,6 +134,7 @@ struct ary_peer {
 	/* Guarded by the cluster's lock: */
 	struct ary_hello hello;
 	struct ary_control control;
+	struct ary_room_report report;
 
 	/* For other threads: the `bytes` of `pipeline`, as of its last send. */
 	_Atomic uint64_t inflight_bytes;
@@ -209,7 +213,9 @@ struct ary_cluster {
 	struct ary_raft *raft;
 	struct ary_vote vote;
 	struct ary_peer_health health;
-	uint64_t announce_ms; /* when to send the commit index to the followers; 0: never */
+	struct ary_room_state room;
+	uint64_t transfer_due_ms; /* when an unfit leader may try the next transfer */
+	uint64_t announce_ms;	  /* when to send the commit index to the followers; 0: never */
 	bool is_announce_due;
 	/* the group commit being replicated; its `last` is 0 if there is none */
 	struct ary_replicator_group group;
@@ -243,6 +249,13 @@ bool ary_cluster_is_known_at(struct ary_cluster *cluster, size_t peer);
  * still true. Returns false if PEER is SIZE_MAX (no peer). */
 bool ary_cluster_is_reachable(const struct ary_cluster *cluster, size_t peer);
 
+/* Whether this node's disk is full: for values on the leader, and for entries on a follower.
+ * Threads: the commit thread. */
+bool ary_cluster_is_disk_full(struct ary_cluster *cluster);
+
+/* Returns after how long a silence a follower counts as unresponsive. */
+uint64_t ary_cluster_silent_ms_max(const struct ary_cluster *cluster);
+
 /* Returns how long a silent data channel still counts as working. */
 uint64_t ary_cluster_data_timeout_ms(const struct ary_cluster *cluster);
 
@@ -269,7 +282,7 @@ const char *ary_cluster_why_no_update(struct ary_cluster *cluster, size_t peer,
 				      const struct ary_write *write);
 
 /* Whether the last HELLO of PEER states an earlier version than PROTOCOL. False if PEER is this
- * node, or has sent no HELLO. */
+ * node or SIZE_MAX, or has sent no HELLO. */
 bool ary_cluster_lacks(struct ary_cluster *cluster, size_t peer, enum ary_protocol protocol);
 
 /* Returns the store for a thread that serves a peer, borrowed until ary_cluster_leave. NULL if the
@@ -322,8 +335,8 @@ bool ary_cluster_handle_copy_progress(struct ary_cluster *cluster, size_t from,
  * member is during its snapshot install. Threads: the commit thread. */
 void ary_cluster_advance_replicated_seq(struct ary_cluster *cluster);
 
-/* Returns a text that says why no write can be stored now. The text is static. */
-const char *ary_cluster_unavailable_reason(struct ary_cluster *cluster);
+/* Sets ERR to NOT_LEADER, with a text that says why no write can be stored now. */
+void ary_cluster_explain_unavailable(struct ary_cluster *cluster, struct ary_error *err);
 
 /* On the leader: submits WRITE to the store. A membership change goes to `cluster->membership`
  * instead, and an update to ary_update_submit. */
@@ -381,15 +394,15 @@ bool ary_cluster_handle_hello(struct ary_cluster *cluster, size_t from, struct a
 void ary_cluster_publish(struct ary_cluster *cluster);
 
 /* Tries a leadership transfer to the reachable voter with the highest match index. Prefers voters
- * whose clock is right. Threads: the commit thread. */
+ * that are fit to lead. Threads: the commit thread. */
 ARY_MUST_CHECK enum ary_status ary_cluster_yield_leadership(struct ary_cluster *cluster,
 							    struct ary_error *err);
 
-/* If this node's clock is wrong and a voter with a correct clock is available, avoids being the
- * leader. Transfers leadership to that voter, and lets other nodes stand for election first.
- * Threads: the commit thread. */
-ARY_MUST_CHECK enum ary_status ary_cluster_yield_if_clock_wrong(struct ary_cluster *cluster,
-								struct ary_error *err);
+/* Avoids being the leader while this node is unfit, and another voter is not. A node is unfit if
+ * its clock is wrong, or if it lacks room (room_policy.h). Transfers leadership, and lets other
+ * nodes stand for election first. Threads: the commit thread. */
+ARY_MUST_CHECK enum ary_status ary_cluster_yield_if_unfit(struct ary_cluster *cluster,
+							  struct ary_error *err);
 
 /* Snapshot install: replaces this node's store by a copy from peer FROM. After a failure the node
  * may have no store, and must copy again. If WANTS_LEADER is set and this node is already a member,

@@ -130,7 +130,10 @@ static uint64_t leader_timeout_ms(const struct ary_forwards *forwards)
 
 static void fail_unavailable(struct ary_forward *forward)
 {
-	fail(forward, ARY_NOT_LEADER, ary_cluster_unavailable_reason(forward->forwards->cluster));
+	struct ary_error err;
+
+	ary_cluster_explain_unavailable(forward->forwards->cluster, &err);
+	fail(forward, err.status, err.text);
 }
 
 /* Whether WRITE is one of a series, an upload or an import, whose later writes may be under way. */
@@ -491,11 +494,12 @@ static void expire_waiting(struct ary_forwards *forwards, uint64_t now_ms)
 		TAILQ_INSERT_TAIL(&late, forward, link);
 	}
 	ary_mutex_unlock(&forwards->lock);
-	const char *reason = TAILQ_EMPTY(&late) ? NULL
-						: ary_cluster_unavailable_reason(forwards->cluster);
+	struct ary_error err = {.status = ARY_NOT_LEADER};
+	if (!TAILQ_EMPTY(&late))
+		ary_cluster_explain_unavailable(forwards->cluster, &err);
 	for (forward = TAILQ_FIRST(&late); forward != NULL; forward = next) {
 		next = TAILQ_NEXT(forward, link);
-		fail(forward, ARY_NOT_LEADER, reason);
+		fail(forward, err.status, err.text);
 	}
 }
 

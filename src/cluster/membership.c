@@ -405,6 +405,11 @@ static enum ary_status transfer_leadership(struct attempt *attempt, const char *
 				"the clock of %s differs by more than a minute from those of most "
 				"other nodes; correct it first",
 				address);
+	size_t peer = ary_cluster_peer_of(membership->cluster, member->id);
+	if (peer != SIZE_MAX && (membership->cluster->room.unfit >> peer & 1) != 0)
+		return ary_fail(err, ARY_CONFLICT,
+				"the disk or the memory of %s is full, while a quorum has room",
+				address);
 	if (can_participate(membership, member))
 		attempt->raft_status = ary_raft_transfer_leadership(raft, attempt->now_ms,
 								    member->id, attempt->err);
@@ -437,7 +442,7 @@ static enum ary_status try_request(struct attempt *attempt)
 
 /* ---- Changes that the leader makes without a request ---- */
 
-/* Whether the member at POSITION keeps up with the log, is connected, and has disk space. */
+/* Whether the member at POSITION keeps up with the log, is connected, and takes entries. */
 static bool can_follow(struct ary_cluster *cluster, size_t position, uint64_t now_ms)
 {
 	uint64_t id = ary_raft_members(cluster->raft)->all[position].id;
@@ -445,7 +450,9 @@ static bool can_follow(struct ary_cluster *cluster, size_t position, uint64_t no
 
 	return ary_promotion_is_due(&cluster->membership.rounds[position], cluster->raft,
 				    atomic_load(&cluster->store), id, now_ms) &&
-	       ary_cluster_can_participate(cluster, peer) && !cluster->by_peer[peer].reply.is_full;
+	       ary_cluster_can_participate(cluster, peer) &&
+	       !cluster->by_peer[peer].reply.is_full &&
+	       ary_room_report_of(cluster, id).room.stop == ARY_ROOM_NO_STOP;
 }
 
 /* Makes at most one of these membership changes:

@@ -21,6 +21,7 @@ static void forget_peer(void *context, size_t peer)
 	ary_mutex_lock(&cluster->lock);
 	cluster->by_peer[peer].hello = (struct ary_hello){.is_known = false};
 	cluster->by_peer[peer].control = (struct ary_control){.id = 0};
+	cluster->by_peer[peer].report.id = 0;
 	cluster->divergence.received[peer].term = 0;
 	ary_mutex_unlock(&cluster->lock);
 	ary_clock_skew_forget(cluster, peer);

@@ -15,7 +15,6 @@
 #include "cluster/timeouts.h"
 #include "store/feed/feed.h"
 #include "store/raftlog/raft_log.h"
-#include "store/space/admission.h"
 
 static struct ary_store *store_of(const struct ary_cluster *cluster)
 {
@@ -190,7 +189,9 @@ static enum ary_status receive(struct ary_cluster *cluster, struct ary_inbound_m
 				    ary_replicator_log_term(&log, message->seq) !=
 					    message->seq_term;
 		if (log.last < message->seq || has_conflict)
-			return begin_copy(cluster, message->term, err);
+			return ary_room_wants_copy(cluster, message->peer_id, true)
+				       ? begin_copy(cluster, message->term, err)
+				       : ARY_OK;
 		/* This node already has the entries that the InstallSnapshot offers, so it needs no
 		 * copy. Treat the message as a heartbeat, whose result tells the leader that the
 		 * install is done. */
@@ -201,9 +202,11 @@ static enum ary_status receive(struct ary_cluster *cluster, struct ary_inbound_m
 	 * then resend them. */
 	if (inbound->is_commit_hint && message->seq > log.last)
 		return ARY_OK;
-	/* With a full disk, treat the message as a heartbeat. The node catches up when it has room
-	 * again. */
-	if (message->count > 0 && !ary_space_admit_entries(store, inbound->lines.size))
+	if (message->kind == ARY_RAFT_APPEND_ENTRIES && message->term == cluster->vote.term &&
+	    ary_room_wants_copy(cluster, message->peer_id, false))
+		return begin_copy(cluster, message->term, err);
+	/* Without room, treat the message as a heartbeat. The node catches up later. */
+	if (message->count > 0 && !ary_room_admit_entries(cluster, ary_buf_view(&inbound->lines)))
 		message->count = 0;
 	if (message->count == 0)
 		message->members = NULL;
@@ -316,14 +319,17 @@ static void start(void *context, struct ary_store *store)
 	 * learn that id. */
 	enum ary_status status = ary_cluster_bootstrap(cluster, store, &err);
 	atomic_store(&cluster->missed_seq, 0);
+	cluster->room = (struct ary_room_state){.is_outdated = true};
 	atomic_store(&cluster->store, store);
 	ary_raft_log_set_replicated_seq(store, 0);
 	if (status == ARY_OK)
 		status = start_raft(cluster, &err);
-	if (status == ARY_OK)
-		ary_cluster_publish(cluster);
-	else
+	if (status != ARY_OK) {
 		fail(cluster, &err);
+		return;
+	}
+	ary_cluster_publish(cluster);
+	ary_room_update(cluster);
 }
 
 /* Handles the inbox, then ticks Raft and does the other periodic work.
@@ -339,6 +345,7 @@ static enum ary_status process_events(struct ary_cluster *cluster, bool *has_mor
 
 	if (status != ARY_OK || *has_more_out)
 		return status;
+	ary_room_update(cluster);
 	status = ary_raft_tick(raft, ary_cluster_now_ms(cluster), err);
 	uint64_t trim_seq =
 		ary_max_u64(cluster->trim_seq, ary_raft_log_trim_terms(store_of(cluster)));
@@ -351,7 +358,7 @@ static enum ary_status process_events(struct ary_cluster *cluster, bool *has_mor
 	if (status == ARY_OK)
 		status = ary_membership_run(&cluster->membership, ary_cluster_now_ms(cluster), err);
 	if (status == ARY_OK)
-		status = ary_cluster_yield_if_clock_wrong(cluster, err);
+		status = ary_cluster_yield_if_unfit(cluster, err);
 	return status == ARY_OK && is_stepping_down ? ary_cluster_yield_leadership(cluster, err)
 						    : status;
 }
@@ -484,6 +491,7 @@ static enum ary_status await_group(struct ary_cluster *cluster, struct ary_error
 		/* On a slow link, a group takes so long that peers come and go meanwhile. */
 		if (now >= synced_ms + cluster->options.heartbeat_ms) {
 			ary_cluster_publish(cluster);
+			ary_room_update(cluster);
 			ary_peer_health_check(cluster, now);
 			ary_read_index_tick(&cluster->read_index, now);
 		}
@@ -572,6 +580,8 @@ const struct ary_replicator ary_cluster_replicator = {
 	.run = run,
 	.may_write = may_write,
 	.old_member = old_member,
+	.quorum_room = ary_room_of_quorum,
+	.explain_refusal = ary_room_explain_refusal,
 	.submit = submit,
 	.wait_for_quorum = wait_for_quorum,
 	.upload_closed = end_upload,

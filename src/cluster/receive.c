@@ -150,6 +150,8 @@ static bool handle_whole_frame(struct ary_cluster *cluster, size_t from, enum ar
 		return ary_forwards_handle_result(&cluster->forwards, from, channel, body);
 	case ARY_FRAME_PROGRESS:
 		return ary_cluster_handle_progress(cluster, from, body);
+	case ARY_FRAME_ROOM:
+		return ary_room_handle_report(cluster, from, body);
 	case ARY_FRAME_UPLOAD_END:
 		return ary_forwards_handle_upload_end(&cluster->forwards, from, body);
 	case ARY_FRAME_CLOCK:

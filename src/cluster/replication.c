@@ -19,7 +19,6 @@
 #include "cluster/invariants.h"
 #include "cluster/timeouts.h"
 #include "store/raftlog/raft_log.h"
-#include "store/space/admission.h"
 
 /* The target size of the entries in one message; an atomic batch is never split. */
 enum { MESSAGE_BYTES = 1 << 20 };
@@ -267,7 +266,8 @@ static void send_message(struct ary_cluster *cluster, const struct ary_raft_mess
 		return;
 	copy.time_ms = ary_raft_log_now_ms(store_of(cluster));
 	if (message->kind == ARY_RAFT_APPEND_ENTRIES_RESULT) {
-		copy.is_full = ary_space_ask_cached(store_of(cluster)) == ARY_SPACE_FULL;
+		ary_room_update(cluster);
+		copy.is_full = ary_cluster_is_disk_full(cluster);
 		copy.is_ping = cluster->inbound != NULL && cluster->inbound->message.is_ping;
 	}
 	if (message->kind == ARY_RAFT_APPEND_ENTRIES) {

@@ -19,6 +19,9 @@ static const uint64_t LAGGING_TAG = UINT64_MAX;
  * report's n-th member. */
 static const uint64_t SKIPPED_TAG = UINT64_MAX - 1;
 
+/* A pair with this tag has a reason of the stall that older programs do not know. */
+static const uint64_t STALL_TAG = UINT64_MAX - 2;
+
 /* On the leader: returns why writes are stalled, or ARY_STALL_NONE. */
 static enum ary_cluster_stall find_stall(struct ary_cluster *cluster, uint64_t now_ms)
 {
@@ -29,8 +32,9 @@ static enum ary_cluster_stall find_stall(struct ary_cluster *cluster, uint64_t n
 	if ((view.full >> cluster->options.peers.self & 1) != 0)
 		return ARY_STALL_LEADER_FULL;
 	bool is_waiting = since_ms != 0 && now_ms >= since_ms + ARY_STALL_MS;
-	return is_waiting || 2 * view.writable_voters <= view.voter_count ? ARY_STALL_NO_QUORUM
-									  : ARY_STALL_NONE;
+	if (is_waiting || 2 * view.writable_voters <= view.voter_count)
+		return ARY_STALL_NO_QUORUM;
+	return view.is_quorum_full ? ARY_STALL_QUORUM_FULL : ARY_STALL_NONE;
 }
 
 /* Appends the second part of a progress report: why writes are stalled, which members lag or
@@ -40,10 +44,13 @@ static enum ary_cluster_stall find_stall(struct ary_cluster *cluster, uint64_t n
 static bool put_stall(struct ary_cluster *cluster, const struct ary_view *view, uint64_t now_ms,
 		      struct ary_buf *frame)
 {
+	enum ary_cluster_stall stall = find_stall(cluster, now_ms);
 	/* The first pair is (0, reason of the stall). It cannot be mistaken for a member's (id,
 	 * seq) pair, because no member has the id 0. */
 	bool fits = ary_wire_put_number(frame, 0) &&
-		    ary_wire_put_number(frame, find_stall(cluster, now_ms));
+		    ary_wire_put_number(frame, stall == ARY_STALL_QUORUM_FULL ? ARY_STALL_NO_QUORUM
+									      : stall) &&
+		    ary_wire_put_number(frame, STALL_TAG) && ary_wire_put_number(frame, stall);
 
 	for (size_t peer = 0; fits && peer < ARY_PEERS_MAX; peer++) {
 		/* List the followers with a full disk. The leader is left out, because the stall
@@ -116,7 +123,7 @@ static bool read_progress(struct ary_bytes body, struct ary_progress *out)
 		uint64_t number = ary_wire_number(&wire);
 		size_t known = find_member(out, id == LAGGING_TAG ? number : id);
 
-		if (id == 0) {
+		if (id == 0 || id == STALL_TAG) {
 			out->stall = (enum ary_cluster_stall)number;
 			has_stall = true;
 		} else if (id == SKIPPED_TAG && skipped_count < ARY_MEMBERS_MAX) {
@@ -250,8 +257,10 @@ void ary_cluster_advance_replicated_seq(struct ary_cluster *cluster)
 		struct ary_cluster_member member = {.seq = 0};
 		add_progress_locked(cluster, peer, &member);
 		/* A full member may never reach the deletes that would make room for it. Its way
-		 * out is a copy of the compacted store. */
-		if (!member.is_full && !is_unspared_locked(cluster, peer))
+		 * out is a copy. One of an older version begins that only when the log is gone. */
+		bool needs_copy = member.is_full &&
+				  cluster->by_peer[peer].hello.protocol < ARY_PROTOCOL_ROOM;
+		if (!needs_copy && !is_unspared_locked(cluster, peer))
 			seq = ary_min_u64(seq, member.seq);
 	}
 	ary_mutex_unlock(&cluster->lock);
@@ -328,6 +337,26 @@ static void add_copy_locked(const struct ary_cluster *cluster, size_t peer,
 		out->copied = is_self ? cluster->copied : hello->copied;
 }
 
+/* Fills OUT with the room of PEER, if that node has lately reported it. */
+static void add_room_locked(const struct ary_cluster *cluster, size_t peer,
+			    struct ary_cluster_member *out) ARY_REQUIRES(&cluster->lock)
+{
+	const struct ary_room_report *report = &cluster->by_peer[peer].report;
+	const struct ary_room *room = &report->room;
+
+	if (report->id == 0 || report->id != cluster->view.ids[peer] ||
+	    ary_cluster_now_ms(cluster) > report->received_ms + ary_cluster_silent_ms_max(cluster))
+		return;
+	out->room = (struct ary_member_room){
+		.is_known = true,
+		.disk_bytes = room->value_bytes,
+		.memory_bytes = room->keys_bytes_max == UINT64_MAX
+					? UINT64_MAX
+					: ary_less_u64(room->keys_bytes_max, room->keys_bytes),
+		.stop = room->stop,
+	};
+}
+
 /* Appends PEER to the members of OUT. */
 static void add_member_locked(struct ary_cluster *cluster, size_t peer,
 			      struct ary_cluster_state *out) ARY_REQUIRES(&cluster->lock)
@@ -346,6 +375,7 @@ static void add_member_locked(struct ary_cluster *cluster, size_t peer,
 	if (!member->has_lost_data)
 		add_progress_locked(cluster, peer, member);
 	add_copy_locked(cluster, peer, member);
+	add_room_locked(cluster, peer, member);
 	snprintf(member->version, sizeof(member->version), "%s",
 		 peer == cluster->options.peers.self ? cluster->options.version
 						     : cluster->by_peer[peer].hello.version);
@@ -425,6 +455,7 @@ void ary_cluster_describe(struct ary_cluster *cluster, struct ary_cluster_state 
 bool ary_cluster_is_cut_off(struct ary_cluster *cluster)
 {
 	const struct ary_view *view = &cluster->view;
+	size_t self = cluster->options.peers.self;
 	uint64_t limit_ms = ary_max_u64(ARY_CUT_OFF_ELECTIONS * atomic_load(&cluster->election_ms),
 					ARY_CUT_OFF_MS_MIN);
 	struct ary_store *store = ary_cluster_enter(cluster);
@@ -439,7 +470,8 @@ bool ary_cluster_is_cut_off(struct ary_cluster *cluster)
 	uint64_t cut_off_ms = 0;
 	if (view->leader == 0)
 		cut_off_ms = now_ms - view->led_ms;
-	else if (is_hung || (view->full >> cluster->options.peers.self & 1) != 0)
+	else if (is_hung || (view->full >> self & 1) != 0 ||
+		 cluster->by_peer[self].report.room.stop != ARY_ROOM_NO_STOP)
 		cut_off_ms = lag_ms(&cluster->progress, seq, now_ms);
 	/* A hung commit thread cannot update the view, so only silence shows a lost leader. */
 	if (is_hung && !(view->is_leader && view->voter_count == 1)) {
@@ -449,24 +481,4 @@ bool ary_cluster_is_cut_off(struct ary_cluster *cluster)
 	}
 	ary_mutex_unlock(&cluster->lock);
 	return cut_off_ms >= limit_ms;
-}
-
-bool ary_cluster_has_full_disk(const struct ary_cluster_state *state)
-{
-	return state->self < state->count && state->members[state->self].is_full;
-}
-
-const char *ary_cluster_unavailable_reason(struct ary_cluster *cluster)
-{
-	struct ary_cluster_state state;
-
-	ary_cluster_describe(cluster, &state);
-	if (state.is_removed)
-		return "this node was removed from the cluster; nothing was stored";
-	if (state.leader != SIZE_MAX && state.stall == ARY_STALL_NO_QUORUM)
-		return "no quorum acknowledges writes; check the nodes for full disks; nothing was "
-		       "stored";
-	if (state.leader != state.self && ary_cluster_has_full_disk(&state))
-		return "this node's disk is full; ask another node; nothing was stored";
-	return "no leader, or no quorum is connected; nothing was stored";
 }

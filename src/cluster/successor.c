@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Leadership transfer: chooses the next leader, when this one stops or its clock is wrong. */
+/* Leadership transfer: chooses the next leader, when this one stops or is unfit to lead. */
+#include "base/diag.h"
 #include "cluster/cluster_private.h"
 #include "cluster/timeouts.h"
 
@@ -25,8 +26,10 @@ static size_t find_successor(struct ary_cluster *cluster, uint32_t except)
 enum ary_status ary_cluster_yield_leadership(struct ary_cluster *cluster, struct ary_error *err)
 {
 	const struct ary_view *view = &cluster->view;
-	size_t best = find_successor(cluster, cluster->clocks.wrong);
+	size_t best = find_successor(cluster, cluster->clocks.wrong | cluster->room.unfit);
 
+	if (best == SIZE_MAX)
+		best = find_successor(cluster, cluster->room.unfit);
 	if (best == SIZE_MAX)
 		best = find_successor(cluster, 0);
 	if (best == SIZE_MAX && atomic_load(&cluster->no_successor_ms) == 0)
@@ -38,23 +41,32 @@ enum ary_status ary_cluster_yield_leadership(struct ary_cluster *cluster, struct
 					    view->ids[best], err);
 }
 
-enum ary_status ary_cluster_yield_if_clock_wrong(struct ary_cluster *cluster, struct ary_error *err)
+enum ary_status ary_cluster_yield_if_unfit(struct ary_cluster *cluster, struct ary_error *err)
 {
 	struct ary_raft *raft = cluster->raft;
-	uint32_t wrong = cluster->clocks.wrong;
-	bool is_wrong = (wrong >> cluster->options.peers.self & 1) != 0;
-	size_t best = is_wrong ? find_successor(cluster, wrong) : SIZE_MAX;
+	uint32_t unfit = cluster->clocks.wrong | cluster->room.unfit;
+	bool lacks_room = ary_room_must_yield(cluster);
+	bool is_wrong = (cluster->clocks.wrong >> cluster->options.peers.self & 1) != 0;
+	/* A node of an older version may have no room either, and would keep the office. */
+	size_t best = lacks_room ? find_successor(cluster, unfit | ~cluster->room.fit)
+		      : is_wrong ? find_successor(cluster, unfit)
+				 : SIZE_MAX;
+	uint64_t now_ms = ary_cluster_now_ms(cluster);
 
 	ary_raft_defer_election(raft, best != SIZE_MAX);
-	if (best == SIZE_MAX || ary_cluster_now_ms(cluster) < cluster->clocks.transfer_due_ms ||
-	    !ary_raft_may_write(raft))
+	if (best == SIZE_MAX || now_ms < cluster->transfer_due_ms || !ary_raft_may_write(raft))
 		return ARY_OK;
-	enum ary_status status = ary_raft_transfer_leadership(raft, ary_cluster_now_ms(cluster),
-							      cluster->view.ids[best], err);
+	enum ary_status status =
+		ary_raft_transfer_leadership(raft, now_ms, cluster->view.ids[best], err);
+	if (ary_raft_may_write(raft))
+		return status;
+	if (lacks_room)
+		ary_diag(ARY_DIAG_WARN, "leader_lacks_room",
+			 "successor=%s hint=\"a quorum has more disk space or memory than this "
+			 "node\"",
+			 ary_peers_name(cluster->peers, best));
 	/* A transfer in progress blocks writes. Pause before the next attempt, so that writes can
 	 * proceed if this one fails. */
-	if (!ary_raft_may_write(raft))
-		cluster->clocks.transfer_due_ms = ary_cluster_now_ms(cluster) +
-						  ARY_TRANSFER_RETRY_MS;
+	cluster->transfer_due_ms = now_ms + (lacks_room ? ARY_TRANSFER_MS : ARY_TRANSFER_RETRY_MS);
 	return status;
 }

@@ -89,8 +89,10 @@ enum {
 
 /* Status and health */
 enum {
-	/* How often a node reports its progress to its peers. */
+	/* How often a node reports its progress and its room to its peers. */
 	ARY_REPORT_MS = 200,
+	/* How old the figures in a report of room can be. */
+	ARY_ROOM_AGE_MS = 50,
 	ARY_HEALTH_CHECK_MS = 200,
 	/* A peer is logged as lost only after this time, because healthy peers also reconnect. */
 	ARY_ABSENCE_MS_MIN = 1000,
@@ -151,6 +153,8 @@ ARY_SHORTER(ARY_FAILOVER_ELECTIONS - 1, ARY_SILENT_LEADER_ELECTIONS,
 	    "a voter is a candidate before a non-voter forgets the leader");
 ARY_SHORTER(1, ARY_SILENT_FOLLOWER_ELECTIONS, "a leader whom a quorum answers reports no stall");
 ARY_SHORTER(ARY_REQUEST_ELECTIONS, ARY_CUT_OFF_ELECTIONS, "requests fail before a node is cut off");
+ARY_SHORTER(ARY_REPORT_MS, ARY_SILENT_FOLLOWER_MS_MIN, "a running node has a recent report");
+ARY_SHORTER(ARY_ROOM_AGE_MS + ARY_REPORT_MS, ARY_TRANSFER_MS, "a full leader yields in time");
 ARY_SHORTER(ARY_REPORT_MS, ARY_STALL_MS, "followers hear of a stall in time");
 ARY_SHORTER(ARY_STALL_MS, ARY_QUORUM_TIMEOUT_MS, "a stall is reported before its write fails");
 ARY_SHORTER(ARY_FULL_BACKOFF_MS, ARY_QUORUM_TIMEOUT_MS, "an entry is resent before it fails");

@@ -8,7 +8,6 @@
 #include "cluster/cluster_private.h"
 #include "cluster/timeouts.h"
 #include "store/raftlog/raft_log.h"
-#include "store/space/admission.h"
 
 static void report_leader(const struct ary_cluster *cluster, const struct ary_view *view)
 {
@@ -25,12 +24,6 @@ static void report_leader(const struct ary_cluster *cluster, const struct ary_vi
 			 leader->address, view->term, view->is_leader ? "true" : "false");
 }
 
-static uint64_t silent_ms_max(const struct ary_cluster *cluster)
-{
-	return ary_max_u64(ARY_SILENT_FOLLOWER_ELECTIONS * atomic_load(&cluster->election_ms),
-			   ARY_SILENT_FOLLOWER_MS_MIN);
-}
-
 /* Marks PEER as lagging in VIEW if it does not answer, or does not get the committed entries in
  * time. Lag is measured in time, because under load a follower always lacks some entries. */
 static void check_lag(struct ary_cluster *cluster, size_t peer, struct ary_view *view)
@@ -44,7 +37,8 @@ static void check_lag(struct ary_cluster *cluster, size_t peer, struct ary_view 
 	if (!is_watched || (cluster->by_peer[peer].reply.heard_ms >= goal->set_ms &&
 			    view->match_seqs[peer] >= goal->seq))
 		*goal = (struct ary_lag_goal){.seq = view->committed, .set_ms = now_ms};
-	view->lagging |= (uint32_t)(now_ms - goal->set_ms > silent_ms_max(cluster)) << peer;
+	view->lagging |= (uint32_t)(now_ms - goal->set_ms > ary_cluster_silent_ms_max(cluster))
+			 << peer;
 }
 
 /* Notes in VIEW whether the disk of PEER is full, and whether PEER is a voter that could store an
@@ -52,10 +46,9 @@ static void check_lag(struct ary_cluster *cluster, size_t peer, struct ary_view 
 static void check_disk(struct ary_cluster *cluster, size_t peer, struct ary_view *view)
 {
 	const struct ary_follower_reply *reply = &cluster->by_peer[peer].reply;
-	uint64_t silent_ms = silent_ms_max(cluster);
+	uint64_t silent_ms = ary_cluster_silent_ms_max(cluster);
 	bool is_self = peer == cluster->options.peers.self;
-	bool is_full = is_self ? ary_space_ask_cached(atomic_load(&cluster->store)) ==
-					 ARY_SPACE_FULL
+	bool is_full = is_self ? ary_cluster_is_disk_full(cluster)
 			       : view->is_leader && reply->is_full;
 	bool is_responsive = is_self ||
 			     reply->heard_ms + silent_ms > ary_monotonic_ms(cluster->options.env);
@@ -138,7 +131,8 @@ void ary_cluster_publish(struct ary_cluster *cluster)
 	ary_raft_view(cluster->raft, &now);
 	struct ary_view view = {.term = now.term,
 				.leader = now.leader,
-				.is_leader = now.is_ready_leader};
+				.is_leader = now.is_ready_leader,
+				.is_quorum_full = cluster->room.is_quorum_full};
 	/* This node does not count as the leader until it has committed an entry of its term. A
 	 * removed node has no leader, although libraft may still remember one. */
 	if ((view.leader == cluster->node.id && !view.is_leader) || cluster->is_removed)

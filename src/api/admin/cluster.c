@@ -69,8 +69,30 @@ static json_t *describe_copy(struct ary_copy_progress progress)
 	return root;
 }
 
+static const char *const STOP_NAMES[ARY_ROOM_STOPS] = {
+	[ARY_ROOM_STOP_DISK] = "disk",
+	[ARY_ROOM_STOP_MEMORY] = "memory",
+};
+
+static json_t *describe_room(const struct ary_member_room *room)
+{
+	if (!room->is_known)
+		return json_null();
+	json_t *root = json_object();
+
+	ary_json_number(&root, "disk_bytes", room->disk_bytes);
+	if (room->memory_bytes == UINT64_MAX)
+		ary_json_set(&root, "memory_bytes", json_null());
+	else
+		ary_json_number(&root, "memory_bytes", room->memory_bytes);
+	ary_json_set(&root, "stopped_by",
+		     room->stop != ARY_ROOM_NO_STOP ? json_string(STOP_NAMES[room->stop])
+						    : json_null());
+	return root;
+}
+
 static json_t *describe(const struct ary_cluster_state *state, size_t peer,
-			struct ary_bytes removed, bool with_progress)
+			struct ary_bytes removed, unsigned details)
 {
 	const struct ary_cluster_member *member = &state->members[peer];
 	int64_t lag = ary_report_lag(state, peer);
@@ -89,20 +111,22 @@ static json_t *describe(const struct ary_cluster_state *state, size_t peer,
 		     *member->version != '\0' ? json_string(member->version) : json_null());
 	ary_json_set(&root, "clock_ahead_ms",
 		     member->has_clock ? json_integer(member->ahead_ms) : json_null());
-	if (with_progress)
+	if ((details & ARY_REPORT_ROOM) != 0)
+		ary_json_set(&root, "room", describe_room(&member->room));
+	if ((details & ARY_REPORT_PROGRESS) != 0)
 		ary_json_set(&root, "copying",
 			     member->is_copying ? describe_copy(member->copied) : json_null());
 	return root;
 }
 
 void ary_report_write_cluster(struct ary_response *response, const struct ary_cluster_state *state,
-			      struct ary_bytes removed, bool with_progress)
+			      struct ary_bytes removed, unsigned details)
 {
 	json_t *root = json_object();
 	json_t *members = json_array();
 
 	for (size_t peer = 0; peer < state->count; peer++)
-		ary_json_append(&members, describe(state, peer, removed, with_progress));
+		ary_json_append(&members, describe(state, peer, removed, details));
 	ary_json_set(&root, "leader", address_of(state, state->leader));
 	ary_json_set(&root, "self", address_of(state, state->self));
 	ary_json_number(&root, "term", state->term);
@@ -114,17 +138,21 @@ void ary_report_write_cluster(struct ary_response *response, const struct ary_cl
 enum ary_step ary_admin_cluster(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_cluster_state state;
-	bool with_progress = false;
+	bool with_progress = false, with_room = false;
 
 	if (api->cluster == NULL)
 		return ary_problem_respond(call, ARY_PROBLEM_NO_SUCH_RESOURCE,
 					   "this server is not part of a cluster; start it with "
 					   "--peers for replication");
 	enum ary_step step = ary_query_flag(call, "progress", &with_progress);
+	if (step == ARY_STEP_GO_ON)
+		step = ary_query_flag(call, "room", &with_room);
 	if (step != ARY_STEP_GO_ON)
 		return step;
 	ary_cluster_describe(api->cluster, &state);
-	ary_report_write_cluster(&call->response, &state, ary_bytes_of(""), with_progress);
+	ary_report_write_cluster(&call->response, &state, ary_bytes_of(""),
+				 (with_progress ? ARY_REPORT_PROGRESS : 0U) |
+					 (with_room ? ARY_REPORT_ROOM : 0U));
 	return ARY_STEP_RESPOND;
 }
 
@@ -134,39 +162,50 @@ enum ary_step ary_admin_cluster(struct ary_api *api, struct ary_call *call)
  * timeout of a read that waits for the node to catch up. */
 enum { LAG_MS_MAX = 2000 };
 
-/* Fails with BUSY and TEXT, followed by the addresses of the disconnected nodes. With FULL, lists
- * the nodes with a full disk instead. */
-static enum ary_status fail_with_nodes(const struct ary_cluster_state *state, const char *text,
-				       bool full, struct ary_error *err)
+/* Fails with BUSY and TEXT, followed by the addresses of the disconnected nodes. */
+static enum ary_status fail_with_missing(const struct ary_cluster_state *state, const char *text,
+					 struct ary_error *err)
 {
-	const char *label = full ? "; full disks:" : "; missing:";
 	char names[ARY_ERROR_TEXT_BYTES / 2] = "";
 	size_t size = 0;
 
 	for (size_t peer = 0; peer < state->count && size < sizeof(names); peer++) {
 		const struct ary_cluster_member *member = &state->members[peer];
 
-		if (full ? member->is_full : !member->is_connected)
+		if (!member->is_connected)
 			size += (size_t)snprintf(names + size, sizeof(names) - size, " %s",
 						 member->address);
 	}
-	return ary_fail(err, ARY_BUSY, "%s%s%s", text, size > 0 ? label : "", names);
+	return ary_fail(err, ARY_BUSY, "%s%s%s", text, size > 0 ? "; missing:" : "", names);
+}
+
+/* Fails with BUSY and TEXT, followed by the addresses of the full nodes. */
+static enum ary_status fail_with_full(const struct ary_cluster_state *state, const char *text,
+				      struct ary_error *err)
+{
+	(void)ary_fail(err, ARY_BUSY, "%s", text);
+	if (err != NULL)
+		ary_cluster_name_full(state, err);
+	return ARY_BUSY;
 }
 
 /* BUSY if this node cannot accept a write now, or cannot answer a read in time. */
 static enum ary_status check_can_serve(const struct ary_cluster_state *state, struct ary_error *err)
 {
+	const char *resource = ary_cluster_own_full_resource(state);
+
 	/* Only a follower reports the leader's full disk here. The leader itself reports it in the
 	 * "disk" check of /readyz. */
 	if (state->stall == ARY_STALL_LEADER_FULL && state->leader != state->self)
 		return ary_fail(err, ARY_BUSY,
 				"the disk of the leader, %s, is full; deletes are still accepted",
 				state->members[state->leader].address);
-	/* A follower with a full disk is not ready: it cannot store the next write, and its
-	 * linearizable reads would then time out. */
-	if (ary_cluster_has_full_disk(state) && state->leader != state->self)
+	/* A full follower is not ready: it cannot store the next write, and its linearizable reads
+	 * would then time out. */
+	if (resource != NULL && state->leader != state->self)
 		return ary_fail(err, ARY_BUSY,
-				"this node's disk is full, so it replicates no more writes");
+				"this node's %s is full, so it replicates no more writes",
+				resource);
 	if (state->lag_ms > LAG_MS_MAX)
 		return ary_fail(err, ARY_BUSY, "this node lags %llu seconds behind the leader",
 				(unsigned long long)state->lag_ms / 1000);
@@ -174,8 +213,10 @@ static enum ary_status check_can_serve(const struct ary_cluster_state *state, st
 	if (state->is_catching_up)
 		return ary_fail(err, ARY_BUSY,
 				"this node is fetching the writes that it has missed");
+	if (state->stall == ARY_STALL_QUORUM_FULL)
+		return fail_with_full(state, "no quorum has room for values", err);
 	return state->stall == ARY_STALL_NO_QUORUM
-		       ? fail_with_nodes(state, "no quorum acknowledges writes", true, err)
+		       ? fail_with_full(state, "no quorum acknowledges writes", err)
 		       : ARY_OK;
 }
 
@@ -194,10 +235,10 @@ enum ary_status ary_admin_cluster_check(const struct ary_cluster_state *state, b
 					bool is_for_reads, struct ary_error *err)
 {
 	if (state->is_forming)
-		return fail_with_nodes(state,
-				       "this node waits for all nodes of a new cluster, or for "
-				       "'cluster add' or 'replace'",
-				       false, err);
+		return fail_with_missing(state,
+					 "this node waits for all nodes of a new cluster, or for "
+					 "'cluster add' or 'replace'",
+					 err);
 	if (state->is_copying)
 		return ary_fail(err, ARY_BUSY, "this node is copying the store from another node");
 	if (state->is_removed)
@@ -207,12 +248,12 @@ enum ary_status ary_admin_cluster_check(const struct ary_cluster_state *state, b
 	if (!has_store)
 		return ARY_OK;
 	if (state->leader == SIZE_MAX)
-		return fail_with_nodes(
+		return fail_with_missing(
 			state,
-			ary_cluster_has_full_disk(state)
+			state->self < state->count && state->members[state->self].is_full
 				? "no leader, and this node cannot vote, because its disk is full"
 				: "no leader",
-			false, err);
+			err);
 	return is_for_reads ? check_has_joined(state, err) : check_can_serve(state, err);
 }
 
@@ -244,6 +285,24 @@ static const char *role_of(const json_t *object)
 	return role != NULL ? role : "";
 }
 
+static struct ary_member_room read_room(const json_t *object)
+{
+	const char *stop = json_string_value(json_object_get(object, "stopped_by"));
+	struct ary_member_room room = {
+		.is_known = json_is_object(object),
+		.disk_bytes = number_of(object, "disk_bytes"),
+		.memory_bytes = json_is_integer(json_object_get(object, "memory_bytes"))
+					? number_of(object, "memory_bytes")
+					: UINT64_MAX,
+	};
+
+	for (enum ary_room_stop i = ARY_ROOM_STOP_DISK; stop != NULL && i < ARY_ROOM_STOPS; i++) {
+		if (strcmp(stop, STOP_NAMES[i]) == 0)
+			room.stop = i;
+	}
+	return room;
+}
+
 /* Fills MEMBER from OBJECT. Returns false if the address is missing or too long. */
 static bool read_member(const json_t *object, struct ary_cluster_member *member)
 {
@@ -262,6 +321,7 @@ static bool read_member(const json_t *object, struct ary_cluster_member *member)
 		.is_lagging = json_is_true(json_object_get(object, "lagging")),
 		.is_copying = json_is_object(copying),
 		.copied = {number_of(copying, "bytes"), number_of(copying, "total_bytes")},
+		.room = read_room(json_object_get(object, "room")),
 	};
 	const char *version = json_string_value(json_object_get(object, "version"));
 	if (version != NULL && strlen(version) < sizeof(member->version))

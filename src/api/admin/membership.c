@@ -108,7 +108,7 @@ void ary_admin_membership_finish(struct ary_api *api, struct ary_call *call)
 	switch (write->status) {
 	case ARY_OK:
 		ary_cluster_describe(api->cluster, &state);
-		ary_report_write_cluster(&call->response, &state, removed, false);
+		ary_report_write_cluster(&call->response, &state, removed, 0);
 		call->response.status = 202;
 		return;
 	case ARY_CONFLICT:

@@ -48,10 +48,13 @@ int64_t ary_report_lag(const struct ary_cluster_state *state, size_t peer);
 /* Whether MEMBER is connected, and its clock skew is large enough for a warning. */
 bool ary_report_has_clock_skew(const struct ary_cluster_member *member);
 
+/* What each member has only on request: `copying`, and `room`. */
+enum ary_report_detail { ARY_REPORT_PROGRESS = 1, ARY_REPORT_ROOM = 2 };
+
 /* Writes the cluster's STATE as the JSON body of RESPONSE. For REMOVED, see ary_report_role.
- * WITH_PROGRESS adds `copying` to each member. */
+ * DETAILS has bits of enum ary_report_detail. */
 void ary_report_write_cluster(struct ary_response *response, const struct ary_cluster_state *state,
-			      struct ary_bytes removed, bool with_progress);
+			      struct ary_bytes removed, unsigned details);
 
 /* Reads the response to POST or GET /compact. CORRUPT if REPLY is not a JSON object, or has no
  * state. */

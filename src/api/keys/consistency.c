@@ -2,6 +2,7 @@
 #include "api/keys/consistency.h"
 
 #include <stdatomic.h>
+#include <stdio.h>
 
 #include "api/auth/authorize.h"
 #include "api/keys/pin.h"
@@ -134,11 +135,14 @@ enum ary_step ary_consistency_finish(struct ary_api *api, struct ary_call *call)
 	if (step != ARY_STEP_GO_ON || call->read_index.request.status == ARY_OK)
 		return step;
 	ary_cluster_describe(api->cluster, &state);
+	const char *resource = ary_cluster_own_full_resource(&state);
+	char cause[32] = "";
+	if (resource != NULL)
+		(void)snprintf(cause, sizeof(cause), ", and its %s is full", resource);
 	(void)ary_fail(&err, call->read_index.request.status,
 		       "this node cannot confirm that it has the latest writes%s; "
 		       "?consistency=stale %s what it has",
-		       ary_cluster_has_full_disk(&state) ? ", and its disk is full" : "",
-		       call->compaction.full ? "compacts" : "reads");
+		       cause, call->compaction.full ? "compacts" : "reads");
 	return ary_problem_respond_status(call, call->read_index.request.status, &err);
 }
 

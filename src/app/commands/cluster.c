@@ -59,20 +59,50 @@ static bool has_clock_skew(const struct ary_cluster_state *state)
 	return peer < state->count;
 }
 
-/* Prints the last columns of PEER's row. The clock column appears only if the nodes' clocks differ,
- * and the version column only if their versions do. */
-static void print_last_columns(const struct ary_cluster_state *state, size_t peer, bool has_clocks,
-			       bool has_mixed_versions)
+static bool has_room_report(const struct ary_cluster_state *state)
+{
+	size_t peer = 0;
+
+	while (peer < state->count && !state->members[peer].room.is_known)
+		peer++;
+	return peer < state->count;
+}
+
+/* The columns after `connected`. The clocks appear only if they differ, and so do the versions. */
+struct columns {
+	bool has_clocks;
+	bool has_versions;
+	bool has_room;
+};
+
+/* Prints BYTES as a column, in MiB. Rounds up, so that 0 means none. */
+static void print_mib(bool is_known, uint64_t bytes)
+{
+	if (!is_known || bytes == UINT64_MAX)
+		printf("  %15s", "-");
+	else
+		printf("  %15" PRIu64,
+		       bytes < ARY_ROOM_SHORT_BYTES ? 0 : (bytes - 1) / ARY_MIB + 1);
+}
+
+static void print_last_columns(const struct ary_cluster_state *state, size_t peer,
+			       struct columns columns)
 {
 	const struct ary_cluster_member *member = &state->members[peer];
+	bool has_more = columns.has_clocks || columns.has_versions || columns.has_room;
 
-	printf("  %-*s", has_clocks || has_mixed_versions ? 9 : 0, connection_of(state, peer));
-	if (has_clocks && member->has_clock)
+	printf("  %-*s", has_more ? 9 : 0, connection_of(state, peer));
+	if (columns.has_clocks && member->has_clock)
 		printf("  %+12.3f", (double)member->ahead_ms / 1000);
-	else if (has_clocks)
+	else if (columns.has_clocks)
 		printf("  %12s", "-");
-	if (has_mixed_versions)
-		printf("  %s", *member->version != '\0' ? member->version : "-");
+	if (columns.has_versions)
+		printf("  %-*s", columns.has_room ? 7 : 0,
+		       *member->version != '\0' ? member->version : "-");
+	if (columns.has_room) {
+		print_mib(member->room.is_known, member->room.disk_bytes);
+		print_mib(member->room.is_known, member->room.memory_bytes);
+	}
 	putchar('\n');
 }
 
@@ -80,48 +110,65 @@ static void print_last_columns(const struct ary_cluster_state *state, size_t pee
 static void print_table(const struct ary_cluster_state *state, struct ary_bytes removed)
 {
 	int width = (int)strlen("address");
-	bool is_mixed = has_version_skew(state);
-	bool has_clocks = has_clock_skew(state);
+	const struct columns columns = {has_clock_skew(state), has_version_skew(state),
+					has_room_report(state)};
 
 	for (size_t peer = 0; peer < state->count; peer++) {
 		int size = (int)strlen(state->members[peer].address);
 
 		width = size > width ? size : width;
 	}
-	printf("%-*s  %-8s  %12s  %8s  connected%s%s\n", width, "address", "role", "seq", "lag",
-	       has_clocks ? "   clock ahead" : "", is_mixed ? "  version" : "");
+	printf("%-*s  %-8s  %12s  %8s  connected%s%s%s\n", width, "address", "role", "seq", "lag",
+	       columns.has_clocks ? "   clock ahead" : "", columns.has_versions ? "  version" : "",
+	       columns.has_room ? "    disk room MiB  memory room MiB" : "");
 	for (size_t peer = 0; peer < state->count; peer++) {
 		const struct ary_cluster_member *member = &state->members[peer];
 
 		printf("%-*s  %-8s", width, member->address, ary_report_role(state, peer, removed));
 		print_number(12, member->seq > 0 ? (int64_t)member->seq : -1);
 		print_number(8, ary_report_lag(state, peer));
-		print_last_columns(state, peer, has_clocks, is_mixed);
+		print_last_columns(state, peer, columns);
 	}
 }
 
-/* Warns about each node with a full disk, and about the effect on writes. Returns whether any disk
- * is full. */
-static bool report_full_disks(const struct ary_cluster_state *state)
+/* Warns if member PEER is full, and returns whether it is. A refusal of new keys is no fault. */
+static bool report_full(const struct ary_cluster_state *state, size_t peer)
 {
-	size_t voters = 0;
-	size_t full = 0;
+	const struct ary_cluster_member *member = &state->members[peer];
+	bool lacks_disk = ary_cluster_lacks_disk(member);
+	bool has_stopped = member->room.stop == ARY_ROOM_STOP_MEMORY;
+
+	if (lacks_disk)
+		ary_warn("the disk of %s is full%s", member->address,
+			 peer != state->leader
+				 ? ""
+				 : "; it is the leader, so only deletes are accepted");
+	if (has_stopped)
+		ary_warn("the memory of %s is full, so it replicates no more writes",
+			 member->address);
+	return lacks_disk || has_stopped;
+}
+
+/* Warns about each full node, and about the effect on writes. Returns whether there is one. */
+static bool report_full_nodes(const struct ary_cluster_state *state)
+{
+	size_t voters = 0, full = 0, stopped = 0;
 	bool is_any = false;
 
 	for (size_t peer = 0; peer < state->count; peer++) {
 		const struct ary_cluster_member *member = &state->members[peer];
+		bool is_full = report_full(state, peer);
 
 		voters += member->is_voter;
-		full += member->is_voter && member->is_full;
-		is_any = is_any || member->is_full;
-		if (member->is_full)
-			ary_warn("the disk of %s is full%s", member->address,
-				 peer != state->leader
-					 ? ""
-					 : "; it is the leader, so only deletes are accepted");
+		full += member->is_voter && is_full;
+		stopped += member->is_voter && peer != state->leader &&
+			   ary_cluster_full_resource(member) != NULL;
+		is_any = is_any || is_full;
 	}
-	if (full > 0 && 2 * full >= voters)
-		ary_warn("no quorum has free disk space, so nothing can be written");
+	if (stopped > 0 && 2 * stopped >= voters)
+		ary_warn("no quorum has room, so nothing can be written");
+	else if (full > 0 && 2 * full >= voters)
+		ary_warn("no quorum has room for values; free some space, or delete keys");
 	return is_any;
 }
 
@@ -141,7 +188,7 @@ static void report_copy(const struct ary_cluster_member *member)
 		ary_warn("%s is still joining: it is copying the store", member->address);
 }
 
-/* Warns about a problem of member PEER, other than a full disk. Returns whether it has warned.
+/* Warns about a problem of member PEER, other than its room. Returns whether it has warned.
  * Without IS_CHECK (--check), skips problems that the table already shows. */
 static bool report_member(const struct ary_cluster_state *state, size_t peer, bool is_check)
 {
@@ -186,7 +233,7 @@ static bool report_problems(const struct ary_cluster_state *state, bool is_check
 	for (size_t peer = 0; peer < state->count; peer++)
 		has_problem = report_member(state, peer, is_check) || has_problem;
 	if (state->leader != SIZE_MAX)
-		return report_full_disks(state) || has_problem;
+		return report_full_nodes(state) || has_problem;
 	if (state->self < state->count && state->members[state->self].is_copying)
 		ary_warn("this node does not know the other roles yet; ask another node");
 	else
@@ -362,7 +409,7 @@ enum ary_exit ary_cmd_cluster(const struct ary_config *config)
 	if (!has_change) {
 		enum ary_exit code =
 			send_request(config, ARY_GET,
-				     config->cluster_json ? "/cluster" : "/cluster?progress");
+				     config->cluster_json ? "/cluster" : "/cluster?progress&room");
 
 		/* With --check, a node that does not answer counts as unhealthy. */
 		return config->cluster_check && code == ARY_EXIT_STORE ? ARY_EXIT_MISS : code;

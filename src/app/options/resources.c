@@ -66,6 +66,8 @@ void ary_resources_apply(uint64_t command, struct ary_config *config)
 	if (config->threads == 0)
 		config->threads = ary_budgets_loops(config->memory_bytes, (unsigned)found.cpus);
 	ary_memory_set_limit(config->memory_bytes, explicit_options(config));
+	if (config->memory_bytes > 0)
+		ary_memory_set_kernel_limit(ary_max_u64(config->memory_bytes, found.memory_bytes));
 	ary_clients_set_socket_bytes(found.socket_bytes);
 	ary_pages_set_arenas(ary_budgets_arenas(config->memory_bytes, (unsigned)found.cpus));
 	ary_pages_retain_freed(ary_memory_cap(ARY_MEMORY_FREED));
@@ -81,6 +83,7 @@ void ary_resources_apply(uint64_t command, struct ary_config *config)
 void ary_resources_change_limit(uint64_t limit_bytes)
 {
 	ary_memory_change_limit(limit_bytes);
+	ary_memory_set_kernel_limit(limit_bytes);
 	ary_pages_retain_freed(ary_memory_cap(ARY_MEMORY_FREED));
 	if (limit_bytes < HUGE_PAGES_LIMIT_BYTES_MIN)
 		ary_pages_forbid_huge();

@@ -16,6 +16,8 @@ static const uint64_t SYSTEM_BYTES = 3 * MIB;
 static const uint64_t COMMIT_BYTES = 5 * MIB + 512 * KIB;
 /* The program's own heap, and one largest request. */
 static const uint64_t WORK_BYTES = 21 * MIB;
+/* The least with which a follower still replicates, compacts and starts. */
+static const uint64_t FOLLOWER_BYTES = 16 * MIB;
 /* A larger server has a pool of half of its limit without a loan. */
 static const uint64_t LOAN_BYTES_MAX = 6 * MIB;
 
@@ -102,6 +104,16 @@ uint64_t ary_budgets_keys_bytes(uint64_t limit_bytes)
 uint64_t ary_budgets_margin_bytes(uint64_t limit_bytes)
 {
 	return limit_bytes / MARGIN_DIVISOR;
+}
+
+uint64_t ary_budgets_fatal_bytes(uint64_t limit_bytes)
+{
+	uint64_t margin_bytes = ary_budgets_margin_bytes(limit_bytes);
+
+	if (limit_bytes == 0)
+		return UINT64_MAX;
+	return ary_max_u64(ary_less_u64(limit_bytes, FOLLOWER_BYTES + margin_bytes),
+			   ary_budgets_keys_bytes(limit_bytes) + 2 * margin_bytes);
 }
 
 uint64_t ary_budgets_spare_bytes(uint64_t limit_bytes, uint64_t index_bytes)

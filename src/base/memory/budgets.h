@@ -86,6 +86,10 @@ uint64_t ary_budgets_keys_bytes(uint64_t limit_bytes);
 /* How much further the index may grow for TTLs, locks and the placement map. */
 uint64_t ary_budgets_margin_bytes(uint64_t limit_bytes);
 
+/* The size of the index beyond which the kernel may soon kill a process with LIMIT_BYTES. It is
+ * above the bound for new keys and its margin. UINT64_MAX for a LIMIT_BYTES of 0. */
+uint64_t ary_budgets_fatal_bytes(uint64_t limit_bytes);
+
 /* The spare memory beside an index of INDEX_BYTES. */
 uint64_t ary_budgets_spare_bytes(uint64_t limit_bytes, uint64_t index_bytes);
 

@@ -21,6 +21,7 @@ static _Atomic uint64_t changes; /* of the five above */
 /* Inverted, so that the initial 0 means no cap. */
 static _Atomic uint64_t inverted_caps[ARY_MEMORY_USES];
 static _Atomic uint64_t inverted_keys_ceiling;
+static _Atomic uint64_t kernel_limit;
 
 static uint64_t spare_bytes(void)
 {
@@ -75,6 +76,16 @@ void ary_memory_change_limit(uint64_t limit_bytes)
 uint64_t ary_memory_limit(void)
 {
 	return atomic_load_explicit(&limit, memory_order_relaxed);
+}
+
+void ary_memory_set_kernel_limit(uint64_t limit_bytes)
+{
+	kernel_limit = limit_bytes;
+}
+
+uint64_t ary_memory_kernel_limit(void)
+{
+	return atomic_load_explicit(&kernel_limit, memory_order_relaxed);
 }
 
 bool ary_memory_set_index_bytes(uint64_t bytes)

@@ -24,6 +24,11 @@ void ary_memory_change_limit(uint64_t limit_bytes);
 /* 0: no limit. */
 uint64_t ary_memory_limit(void);
 
+/* The limit at which the kernel kills this process. An option may set the other limit lower.
+ * 0, the default: none. */
+void ary_memory_set_kernel_limit(uint64_t limit_bytes);
+uint64_t ary_memory_kernel_limit(void);
+
 /* Sets the caps for an index of BYTES. Returns whether the spare memory has changed, and is or was
  * short. */
 bool ary_memory_set_index_bytes(uint64_t bytes);

@@ -46,6 +46,7 @@ enum ary_frame_kind {
 	ARY_FRAME_COPY_CONFIRMED,
 	ARY_FRAME_COPY_PROGRESS, /* to all peers: how much of a store the sender has copied */
 	ARY_FRAME_CONTROL_HELLO, /* as HELLO, for a control channel */
+	ARY_FRAME_ROOM,		 /* the sender's room on disk and in memory (cluster/room.h) */
 };
 
 /* The two connections from a node to a peer; see peers.h. */

@@ -23,7 +23,8 @@
  * BUSY, SHUTDOWN       in step 1: the queue is full, or the store is closing.
  * CONFLICT, NOT_FOUND  in step 3: a precondition does not hold, or there is no key to remove.
  * NO_SPACE             in step 3 for this write alone: the disk has only its reserve left, which is
- *                      kept for removes. Or in step 4 for the whole group: the disk is full.
+ *                      kept for removes, or no quorum has room. Or in step 4 for the whole group:
+ *                      the disk is full.
  * NO_MEMORY            in step 3, or in step 1 for a batch. Step 3 reserves the index memory for
  *                      step 5, so a write that is on disk always gets into the index.
  * BUSY, EXISTS         before step 3 for the whole group, if a segment file must be created.

@@ -210,9 +210,12 @@ static enum ary_status build(struct ary_store *store, struct ary_append *append,
 		append->durability = ARY_DURABILITY_NEVER;
 	ary_group_clear(committer->group);
 	ary_placements_begin_group(store);
+	committer->quorum = ary_replicator_quorum_room(store);
+	/* An entry that no quorum can store would block all writes, and hide the cause. */
+	bool has_room = committer->quorum.entry_bytes > 0;
 	if (store->is_replicated)
-		ary_raft_log_put_drops(store, append);
-	if (!after_jump)
+		ary_raft_log_put_drops(store, append, has_room ? SIZE_MAX : 0);
+	if (!after_jump && has_room)
 		ary_expire_append(store, append);
 	ary_space_refresh(store, committer->times.begun_ns);
 	ary_commit_accept_writes(store, append, writes);
@@ -353,6 +356,9 @@ static bool commit(struct ary_store *store, struct ary_write *writes)
 	 * that this node ran out of space, but STATUS is UNCERTAIN: other nodes got the group, and
 	 * may still commit it. */
 	err.status = status;
+	if (status == ARY_NO_SPACE && writes != NULL)
+		err.status = ary_replicator_explain_refusal(
+			store, (struct ary_room_need){.level = ARY_ROOM_FOR_VALUES}, true, &err);
 	fail_all(writes, &err);
 	return true;
 }

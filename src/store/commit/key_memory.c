@@ -2,6 +2,7 @@
 #include "store/commit/key_memory.h"
 
 #include <inttypes.h>
+#include <string.h>
 
 #include "base/diag.h"
 #include "base/memory/activity.h"
@@ -169,18 +170,24 @@ static bool is_recovery(const struct ary_store *store, const struct ary_write *w
 	       (write->if_none_match.kind == ARY_MATCH_ANY || atomic_load(&store->is_restoring));
 }
 
-/* Returns up to which size FIRST may go, if new keys may go up to MAX. Half of the margin is for
- * TTLs and renames, and locks also have the other half. A store that had EXCESS_BYTES more when MAX
- * came has its margin on top. A recovery must bring all of the margin back, into an index that may
- * be less dense. */
+/* New keys may go up to `max_bytes`. The keys had `excess_bytes` more when that bound came. */
+struct bound {
+	uint64_t max_bytes;
+	uint64_t margin_bytes;
+	uint64_t excess_bytes;
+};
+
+/* Returns up to which size FIRST may go. Half of the margin is for TTLs and renames, and locks also
+ * have the other half. A store with an excess has its margin on top. A recovery must bring all of
+ * the margin back, into an index that may be less dense. */
 static uint64_t bound_of(const struct ary_store *store, const struct ary_write *first,
-			 const struct growth *growth, uint64_t max, uint64_t excess_bytes)
+			 const struct growth *growth, struct bound bound)
 {
-	uint64_t bytes = store->key_memory.margin_bytes;
+	uint64_t bytes = bound.margin_bytes;
 
 	if (growth->keys > 0)
-		return max + (is_recovery(store, first) ? bytes + bytes / 2 : 0);
-	return max + excess_bytes + (growth->has_lock ? bytes : bytes / 2);
+		return bound.max_bytes + (is_recovery(store, first) ? bytes + bytes / 2 : 0);
+	return bound.max_bytes + bound.excess_bytes + (growth->has_lock ? bytes : bytes / 2);
 }
 
 /* There is only one placement map and one restore flag, so they always fit. */
@@ -202,24 +209,61 @@ static enum ary_status refuse(struct ary_key_memory *memory, struct ary_write *f
 			remedy);
 }
 
-/* Checks that FIRST, whose GROWTH would take the keys to BYTES, leaves other programs their
- * memory. */
-static enum ary_status check_ceiling(struct ary_store *store, struct ary_write *first,
-				     const struct growth *growth, uint64_t bytes)
+/* Returns the bound for a ceiling that can fall below the keys at any time. A write would take the
+ * keys to BYTES. *SINCE_BYTES is their size when the ceiling began to matter; 0: it does not. */
+static struct bound follow_ceiling(const struct ary_key_memory *memory, struct bound ceiling,
+				   uint64_t bytes, uint64_t *since_bytes)
+{
+	uint64_t held_bytes = atomic_load(&memory->bytes);
+
+	/* Keys that are beyond all margins have grown under another leader. */
+	if (bytes <= ceiling.max_bytes)
+		*since_bytes = 0;
+	else if (*since_bytes == 0 || held_bytes > ary_max_u64(*since_bytes, ceiling.max_bytes) +
+							   2 * ceiling.margin_bytes)
+		*since_bytes = held_bytes;
+	ceiling.excess_bytes = ary_less_u64(*since_bytes, ceiling.max_bytes);
+	return ceiling;
+}
+
+static bool exceeds(const struct ary_store *store, const struct ary_write *first,
+		    const struct growth *growth, uint64_t bytes, struct bound bound)
+{
+	return bytes > bound.max_bytes && !is_exempt(first) &&
+	       bytes > bound_of(store, first, growth, bound);
+}
+
+/* Checks FIRST, whose GROWTH would take the keys to BYTES, against this node's limit, and against
+ * what other programs leave. */
+static enum ary_status check_own(struct ary_store *store, struct ary_write *first,
+				 const struct growth *growth, uint64_t bytes)
 {
 	struct ary_key_memory *memory = &store->key_memory;
-	uint64_t ceiling = ary_memory_keys_ceiling();
+	struct bound bound = {memory->bytes_max, memory->margin_bytes, memory->excess_bytes};
 
-	if (bytes <= ceiling) {
-		memory->pressed_bytes = 0;
+	if (store->cache == NULL && exceeds(store, first, growth, bytes, bound))
+		return refuse(memory, first, bound.max_bytes, REMEDY);
+	bound.max_bytes = ary_memory_keys_ceiling();
+	bound = follow_ceiling(memory, bound, bytes, &memory->pressed_bytes);
+	return exceeds(store, first, growth, bytes, bound)
+		       ? refuse(memory, first, bound.max_bytes, PRESSED_REMEDY)
+		       : ARY_OK;
+}
+
+/* As check_own, for the quorum. All nodes have the same keys, so this node's size serves. */
+static enum ary_status check_quorum(struct ary_store *store, struct ary_write *first,
+				    const struct growth *growth, uint64_t bytes)
+{
+	struct ary_key_memory *memory = &store->key_memory;
+	const struct ary_quorum_room *quorum = &store->committer.quorum;
+	struct bound bound = {quorum->keys_bytes_max, quorum->margin_bytes, 0};
+
+	bound = follow_ceiling(memory, bound, bytes, &memory->outgrown_bytes);
+	if (!exceeds(store, first, growth, bytes, bound))
 		return ARY_OK;
-	}
-	if (memory->pressed_bytes == 0)
-		memory->pressed_bytes = atomic_load(&memory->bytes);
-	if (is_exempt(first) || bytes <= bound_of(store, first, growth, ceiling,
-						  ary_less_u64(memory->pressed_bytes, ceiling)))
-		return ARY_OK;
-	return refuse(memory, first, ceiling, PRESSED_REMEDY);
+	ary_shortage_note(ARY_SHORTAGE_KEY);
+	return ary_fail(&first->error, ARY_MEMORY_FULL, "%s; " REMEDY,
+			ary_status_text(ARY_MEMORY_FULL));
 }
 
 enum ary_status ary_key_memory_take(struct ary_store *store, struct ary_append *append,
@@ -239,12 +283,96 @@ enum ary_status ary_key_memory_take(struct ary_store *store, struct ary_append *
 			 append->key_bytes + growth.bytes;
 
 	follow_limit(store);
-	if (bytes > memory->bytes_max && store->cache == NULL && !is_exempt(first) &&
-	    bytes > bound_of(store, first, &growth, memory->bytes_max, memory->excess_bytes))
-		return refuse(memory, first, memory->bytes_max, REMEDY);
-	enum ary_status status = check_ceiling(store, first, &growth, bytes);
+	bool is_own = check_own(store, first, &growth, bytes) != ARY_OK;
 
-	if (status == ARY_OK)
-		append->key_bytes += growth.bytes;
-	return status;
+	if (is_own || check_quorum(store, first, &growth, bytes) != ARY_OK)
+		return ary_replicator_explain_refusal(
+			store, (struct ary_room_need){ARY_ROOM_FOR_KEYS, .keys_bytes = bytes},
+			is_own, &first->error);
+	append->key_bytes += growth.bytes;
+	return ARY_OK;
+}
+
+/* ---- Following ---- */
+
+/* Keys that are beyond the fatal size when it comes keep a margin on top. Otherwise one lock would
+ * keep all later deletes from this node. */
+static uint64_t fatal_bytes(struct ary_key_memory *memory)
+{
+	uint64_t limit_bytes = ary_memory_kernel_limit(), bytes = atomic_load(&memory->bytes);
+	uint64_t max = ary_budgets_fatal_bytes(limit_bytes);
+
+	if (memory->fatal_bytes == 0 || memory->fatal_limit_bytes != limit_bytes)
+		memory->fatal_bytes = bytes > max ? bytes + ary_budgets_margin_bytes(limit_bytes)
+						  : max;
+	memory->fatal_limit_bytes = limit_bytes;
+	return memory->fatal_bytes;
+}
+
+/* Returns about how much memory RECORD adds; negative: it frees memory. */
+static int64_t growth_of_entry(struct ary_store *store, const struct ary_record *record)
+{
+	struct ary_entry old = {.has_ttl = false};
+	int64_t bytes = (int64_t)record->key.size + ENTRY_BYTES;
+
+	if (record->op != ARY_OP_SET && record->op != ARY_OP_RM && record->op != ARY_OP_EXPIRE)
+		return 0;
+	bool exists = ary_index_get_unlocked(store->index, record->key,
+					     ary_index_hash(store->index, record->key), &old);
+	if (record->op != ARY_OP_SET)
+		return exists ? -bytes : 0;
+	bool adds_timer = record->attributes.expires_ms != 0 && !old.has_ttl;
+	return (exists ? 0 : bytes) + (adds_timer ? ARY_EXPIRY_TIMER_BYTES : 0);
+}
+
+/* Returns the most that the keys have grown at any entry of LINES, which are valid. */
+static uint64_t growth_of_entries(struct ary_store *store, struct ary_bytes lines)
+{
+	struct ary_buf scratch = {0};
+	int64_t bytes = 0, peak_bytes = 0;
+
+	while (lines.size > 0) {
+		const uint8_t *end = memchr(lines.data, '\n', lines.size);
+		size_t size = end != NULL ? (size_t)(end - lines.data) + 1 : lines.size;
+		struct ary_record record;
+
+		if (ary_record_decode_head((struct ary_bytes){lines.data, size}, &scratch, &record,
+					   NULL) == ARY_OK)
+			bytes += growth_of_entry(store, &record);
+		else
+			bytes += (int64_t)size;
+		peak_bytes = bytes > peak_bytes ? bytes : peak_bytes;
+		lines = (struct ary_bytes){lines.data + size, lines.size - size};
+	}
+	ary_buf_release(&scratch);
+	return (uint64_t)peak_bytes;
+}
+
+/* An entry adds less memory than its line has bytes. So only a follower near the fatal size decodes
+ * the entries. */
+bool ary_key_memory_admit_entries(struct ary_store *store, struct ary_bytes lines,
+				  uint64_t unapplied_bytes)
+{
+	struct ary_key_memory *memory = &store->key_memory;
+	uint64_t room_bytes =
+		ary_less_u64(fatal_bytes(memory), atomic_load(&memory->bytes) + unapplied_bytes);
+	uint64_t bytes = lines.size <= room_bytes ? 0 : growth_of_entries(store, lines);
+
+	memory->refused_bytes = bytes > room_bytes ? bytes : 0;
+	return memory->refused_bytes == 0;
+}
+
+void ary_key_memory_measure_room(struct ary_store *store, struct ary_room *room)
+{
+	struct ary_key_memory *memory = &store->key_memory;
+
+	follow_limit(store);
+	room->keys_bytes = atomic_load(&memory->bytes);
+	room->keys_bytes_max = ary_min_u64(memory->bytes_max, ary_memory_keys_ceiling());
+	room->margin_bytes = memory->margin_bytes;
+	room->keys_bytes_fatal = fatal_bytes(memory);
+	if (!atomic_load(&store->is_follower))
+		memory->refused_bytes = 0;
+	if (memory->refused_bytes > ary_less_u64(room->keys_bytes_fatal, room->keys_bytes))
+		room->stop = ARY_ROOM_STOP_MEMORY;
 }

@@ -9,13 +9,13 @@
 #include "base/number.h"
 #include "change/restoring.h"
 #include "log/placement_map.h"
+#include "store/commit/disk_check.h"
 #include "store/commit/key_memory.h"
 #include "store/commit/pending_private.h"
 #include "store/commit/quota.h"
 #include "store/commit/seq_jump.h"
 #include "store/core/hooks.h"
 #include "store/core/upload.h"
-#include "store/space/admission.h"
 
 /* The prefetch distance: the commit thread fetches index slots for this many writes ahead. */
 enum { PREFETCH_WRITES = 8 };
@@ -351,17 +351,6 @@ static uint64_t space_of(const struct ary_append *append, const struct ary_write
 	return ary_record_line_bytes_max(&record);
 }
 
-/* Checks that the disk has room for WRITE, and for the parts that are known to follow it. */
-static enum ary_status check_space(struct ary_store *store, const struct ary_append *append,
-				   const struct ary_write *write, struct ary_error *err)
-{
-	uint64_t bytes = store->committer.lines.size + space_of(append, write);
-	enum ary_status status = ary_space_check(store, bytes, err);
-	if (status != ARY_OK || write->following_bytes == 0)
-		return status;
-	return ary_space_check_upload(store, bytes + ary_upload_following_space(store, write), err);
-}
-
 /* Refuses the first PART of an upload whose Set would be refused now, so that no part takes the
  * history's space in vain. If another shard owns the key, only the Set says so. */
 static enum ary_status check_coming_set(struct ary_store *store, struct ary_append *append,
@@ -413,8 +402,8 @@ static enum ary_status try_write(struct ary_store *store, struct ary_append *app
 		status = ary_quota_check(store, write);
 	if (status == ARY_OK)
 		status = ary_key_memory_take(store, append, write);
-	if (status == ARY_OK && !ary_commit_uses_reserve(store, write))
-		status = check_space(store, append, write, err);
+	if (status == ARY_OK)
+		status = ary_disk_check_write(store, write, space_of(append, write));
 	if (status == ARY_OK && write->source_seq != 0)
 		status = ary_seq_jump_before(store, append, write, err);
 	if (status == ARY_OK && write->step != NULL)
@@ -537,9 +526,7 @@ static enum ary_status check_batch(struct ary_store *store, struct ary_append *a
 	enum ary_status status = has_quota ? ary_quota_check(store, first) : ARY_OK;
 	if (status == ARY_OK)
 		status = ary_key_memory_take(store, append, first);
-	return space == 0 || status != ARY_OK
-		       ? status
-		       : ary_space_check(store, store->committer.lines.size + space, &first->error);
+	return status == ARY_OK ? ary_disk_check_batch(store, first, space) : status;
 }
 
 /* Removes a batch that cannot be stored as a whole from the group. Restores the state from before

@@ -60,9 +60,9 @@ void ary_raft_log_keep_upload(struct ary_store *store, struct ary_upload *upload
  * get the record with the next group. */
 void ary_raft_log_queue_drop(struct ary_store *store, uint64_t seq);
 
-/* Adds the queued Drop records to APPEND. They stay queued until the group is stored, and
- * ary_raft_log_clear_drops is called. */
-void ary_raft_log_put_drops(struct ary_store *store, struct ary_append *append);
+/* Adds at most COUNT_MAX queued Drop records to APPEND. They stay queued until the group is stored,
+ * and ary_raft_log_clear_drops is called. */
+void ary_raft_log_put_drops(struct ary_store *store, struct ary_append *append, size_t count_max);
 void ary_raft_log_clear_drops(struct ary_store *store);
 
 /* ---- Defined in store/placement ----

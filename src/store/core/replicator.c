@@ -43,6 +43,24 @@ enum ary_status ary_replicator_check_leader(const struct ary_store *store, struc
 		       : ary_fail(err, ARY_NOT_LEADER, "%s", ary_status_text(ARY_NOT_LEADER));
 }
 
+struct ary_quorum_room ary_replicator_quorum_room(const struct ary_store *store)
+{
+	const struct ary_replicator *replicator = store->options.replicator;
+	return replicator != NULL && replicator->quorum_room != NULL
+		       ? replicator->quorum_room(replicator->context)
+		       : ARY_QUORUM_ROOM_UNLIMITED;
+}
+
+enum ary_status ary_replicator_explain_refusal(const struct ary_store *store,
+					       struct ary_room_need need, bool is_own,
+					       struct ary_error *err)
+{
+	const struct ary_replicator *replicator = store->options.replicator;
+	if (replicator != NULL && replicator->explain_refusal != NULL)
+		replicator->explain_refusal(replicator->context, need, is_own, err);
+	return err->status;
+}
+
 void ary_replicator_wake(struct ary_store *store)
 {
 	ary_mutex_lock(&store->queue.lock);

@@ -24,6 +24,7 @@
 #include "base/bytes.h"
 #include "base/status.h"
 #include "log/members.h"
+#include "store/core/room.h"
 
 struct ary_store;
 struct ary_upload;
@@ -81,6 +82,13 @@ struct ary_replicator {
 	/* Returns the address of a member whose program is known to lack the Jump record, borrowed
 	 * until `stop`. NULL: there is none, so the leader may commit a Jump. */
 	const char *(*old_member)(void *context);
+	/* Returns what the followers of a quorum can hold now. NULL: they hold anything. */
+	struct ary_quorum_room (*quorum_room)(void *context);
+	/* Called when a write with NEED is refused with ERR, for a lack of room on this node
+	 * (IS_OWN) or on its quorum. Adds the names of the nodes to ERR. Changes ERR to NOT_LEADER
+	 * if a node with room is about to become the leader. May be NULL. */
+	void (*explain_refusal)(void *context, struct ary_room_need need, bool is_own,
+				struct ary_error *err);
 	/* Starts to replicate GROUP, whose records are appended and about to be synced. Fails with
 	 * CANCELLED if this node is no longer the leader. No peer has received the records then,
 	 * and the caller must truncate them from the log. */
@@ -113,6 +121,13 @@ const char *ary_replicator_old_member(const struct ary_store *store);
 /* Fails with NOT_LEADER if the store is replicated and this node is not the leader. */
 ARY_MUST_CHECK enum ary_status ary_replicator_check_leader(const struct ary_store *store,
 							   struct ary_error *err);
+
+/* Return the results of the callbacks of these names. Both also work without a replicator. The
+ * second returns the status of ERR. */
+struct ary_quorum_room ary_replicator_quorum_room(const struct ary_store *store);
+ARY_MUST_CHECK enum ary_status ary_replicator_explain_refusal(const struct ary_store *store,
+							      struct ary_room_need need,
+							      bool is_own, struct ary_error *err);
 
 /* Makes the commit thread call the replicator's `run` callback soon. Threads: any. */
 void ary_replicator_wake(struct ary_store *store);

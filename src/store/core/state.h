@@ -23,6 +23,7 @@
 #include "store/core/parts.h"
 #include "store/core/read_pool.h"
 #include "store/core/replicator.h"
+#include "store/core/room.h"
 #include "store/core/segment_table.h"
 #include "store/core/visibility.h"
 #include "store/store.h"
@@ -95,6 +96,7 @@ struct ary_group_times {
 /* The commit thread's own state: no other thread reads or writes it while that thread runs. */
 struct ary_committer {
 	struct ary_thread thread;
+	struct ary_quorum_room quorum; /* for the group that is being built */
 	uint64_t seq; /* the last seq that was assigned to a record, or skipped by a seq jump */
 	/* the seq of the last record in the log; in a cluster, of the last applied record */
 	uint64_t seq_stored;
@@ -211,10 +213,15 @@ struct ary_key_memory {
 	uint64_t limit_bytes; /* the memory limit for which the next two were set */
 	uint64_t bytes_max;   /* UINT64_MAX: no limit */
 	uint64_t margin_bytes;
-	uint64_t pressed_bytes; /* the size when other programs began to press; 0: they do not */
-	uint64_t capped_bytes;	/* the size for which the caps of the buffers were last set */
-	bool is_full;		/* a refusal has been logged */
-	uint64_t excess_bytes;	/* beyond `bytes_max`, when that was logged; 0: it was not */
+	uint64_t pressed_bytes;	 /* the size when other programs began to press; 0: they do not */
+	uint64_t outgrown_bytes; /* the same, for the bound of the quorum */
+	uint64_t capped_bytes;	 /* the size for which the caps of the buffers were last set */
+	bool is_full;		 /* a refusal has been logged */
+	uint64_t excess_bytes;	 /* beyond `bytes_max`, when that was logged; 0: it was not */
+	/* For a follower's entries: */
+	uint64_t fatal_limit_bytes; /* the kernel's limit for which the next was set */
+	uint64_t fatal_bytes;	    /* the size at which it takes no more keys; 0: not set yet */
+	uint64_t refused_bytes;	    /* the growth of the last entries, if they did not fit; or 0 */
 };
 
 struct ary_store {

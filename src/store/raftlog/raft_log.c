@@ -356,17 +356,17 @@ enum ary_status ary_raft_log_persist_commit(struct ary_store *store, struct ary_
 
 /* ---- Abandoned uploads ---- */
 
-void ary_raft_log_put_drops(struct ary_store *store, struct ary_append *append)
+void ary_raft_log_put_drops(struct ary_store *store, struct ary_append *append, size_t count_max)
 {
 	struct ary_buf *dropped = &store->committer.raft_log->dropped;
 	const uint64_t *seqs = (const void *)dropped->data;
-	size_t count = dropped->size / sizeof(*seqs);
+	size_t count = (size_t)ary_min_u64(dropped->size / sizeof(*seqs), count_max);
 	enum ary_status status = ARY_OK;
 	for (size_t i = 0; status == ARY_OK && i < count; i++) {
 		struct ary_record record = {.op = ARY_OP_DROP, .upload = seqs[i]};
 		status = ary_append_line(store, append, &record, NULL);
 	}
-	store->committer.raft_log->dropped_in_group = dropped->size;
+	store->committer.raft_log->dropped_in_group = count * sizeof(*seqs);
 }
 
 void ary_raft_log_clear_drops(struct ary_store *store)

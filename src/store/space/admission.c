@@ -92,14 +92,20 @@ static enum ary_space_level judge(struct ary_store *store, uint64_t wanted_bytes
 	return ary_space_level_of(lacking_bytes, space->reclaimable, ARY_SPACE_AMPLE, 0);
 }
 
+/* Returns what is reclaimable without a new merge. Threads: any. */
+static struct ary_space_reclaimable count_files(struct ary_store *store)
+{
+	uint64_t history_bytes = ary_space_history_helps(store) ? store->archived_bytes : 0;
+	return (struct ary_space_reclaimable){history_bytes + store->key_index_bytes,
+					      ary_retired_bytes(store)};
+}
+
 /* Returns the level if WANTED_BYTES had to be free, FREE_BYTES were, and the last refusal was
  * REFUSED_MS ago. Changes nothing. Threads: any. */
 static enum ary_space_level ask(struct ary_store *store, uint64_t wanted_bytes, uint64_t free_bytes,
 				uint64_t refused_ms)
 {
-	uint64_t history_bytes = ary_space_history_helps(store) ? store->archived_bytes : 0;
-	struct ary_space_reclaimable reclaimable = {history_bytes + store->key_index_bytes,
-						    ary_retired_bytes(store)};
+	struct ary_space_reclaimable reclaimable = count_files(store);
 	if (wanted_bytes > free_bytes)
 		reclaimable = add_merges(store, reclaimable, free_bytes);
 	enum ary_space_level level = ary_space_level_of(ary_less_u64(wanted_bytes, free_bytes),
@@ -126,6 +132,24 @@ enum ary_space_level ary_space_ask_cached(struct ary_store *store)
 		return ask(store, wanted_for(store, ARY_SPACE_SHORT_BYTES), space->free_bytes, 0);
 	return ask(store, space->refused_bytes + FOLLOWER_RESERVE_BYTES, space->free_bytes,
 		   UINT64_MAX);
+}
+
+void ary_space_measure_room(struct ary_store *store, struct ary_room *room)
+{
+	const struct ary_space *space = store->space;
+	if (ary_space_ask_cached(store) == ARY_SPACE_FULL && atomic_load(&store->is_follower))
+		room->stop = ARY_ROOM_STOP_DISK;
+	const struct ary_space_reclaimable reclaimable =
+		add_merges(store, count_files(store), space->free_bytes);
+	uint64_t bytes = space->free_bytes + reclaimable.at_once_bytes +
+			 (is_overdue(store) ? 0 : reclaimable.merge_bytes);
+	room->entry_bytes = ary_less_u64(bytes, FOLLOWER_RESERVE_BYTES + ARY_SPACE_SHORT_BYTES);
+	room->value_bytes =
+		ary_min_u64(ary_less_u64(bytes, wanted_for(store, 0)), room->entry_bytes);
+	room->free_bytes = space->free_bytes;
+	room->capacity_bytes = space->capacity_bytes;
+	room->reserve_bytes = wanted_for(store, 0);
+	room->live_bytes = atomic_load(&store->segments.live_bytes);
 }
 
 /* A stall sets the level until its compaction has ended, and a refusal until a value fits. */

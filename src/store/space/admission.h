@@ -20,6 +20,10 @@
 enum ary_space_level ary_space_ask(struct ary_store *store);
 enum ary_space_level ary_space_ask_cached(struct ary_store *store);
 
+/* Fills in the disk of ROOM from the cached figures. Sets its `stop` if ary_space_ask_cached says
+ * that a follower is full. */
+void ary_space_measure_room(struct ary_store *store, struct ary_room *room);
+
 /* Checks that BYTES of values are worth an attempt. Otherwise notes a refusal: NO_SPACE. */
 ARY_MUST_CHECK enum ary_status ary_space_check(struct ary_store *store, uint64_t bytes,
 					       struct ary_error *err);

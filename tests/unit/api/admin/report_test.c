@@ -318,7 +318,7 @@ TEST(cluster_report_gives_a_removed_node_the_role_removed_not_joining)
 	struct ary_response response = {.status = 0};
 	struct ary_cluster_state read;
 
-	ary_report_write_cluster(&response, &written, ary_bytes_of("b:1"), false);
+	ary_report_write_cluster(&response, &written, ary_bytes_of("b:1"), 0);
 	assert_non_null(memmem(response.body.data, response.body.size, expected, strlen(expected)));
 	assert_int_equal(read_cluster(response.body, &read, NULL), ARY_OK);
 	assert_false(read.members[1].is_voter);
@@ -346,7 +346,7 @@ TEST(cluster_report_round_trips_through_json)
 	struct ary_response response = {.status = 0};
 	struct ary_cluster_state read;
 
-	ary_report_write_cluster(&response, &written, ary_bytes_of(""), false);
+	ary_report_write_cluster(&response, &written, ary_bytes_of(""), 0);
 	assert_int_equal(response.status, 200);
 	assert_int_equal(read_cluster(response.body, &read, NULL), ARY_OK);
 	assert_int_equal(read.self, 1);
