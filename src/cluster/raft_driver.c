@@ -306,6 +306,7 @@ static enum ary_status start_raft(struct ary_cluster *cluster, struct ary_error 
 	if (cluster->vote.term < term)
 		cluster->vote = (struct ary_vote){.term = term};
 	atomic_store(&cluster->stored_term, cluster->vote.term);
+	ary_vote_reserve(cluster->root);
 	return ary_raft_start(&options, cluster->vote.term, cluster->vote.voted_for, &log, &driver,
 			      &cluster->raft, err);
 }

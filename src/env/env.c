@@ -88,6 +88,17 @@ enum ary_status ary_dir_rename(struct ary_dir *dir, const char *from, const char
 	return ary_disk_calls_leave(dir->env->ops->dir_rename(dir, from, to, err));
 }
 
+enum ary_status ary_dir_exchange(struct ary_dir *dir, const char *a, const char *b,
+				 struct ary_error *err)
+{
+	check_name(a);
+	check_name(b);
+	if (dir->env->ops->dir_exchange == NULL)
+		return ary_fail(err, ARY_UNSUPPORTED, "files cannot be exchanged");
+	ary_disk_calls_enter("rename");
+	return ary_disk_calls_leave(dir->env->ops->dir_exchange(dir, a, b, err));
+}
+
 enum ary_status ary_dir_unlink(struct ary_dir *dir, const char *name, struct ary_error *err)
 {
 	check_name(name);

@@ -103,6 +103,8 @@ struct ary_env_ops {
 	void (*file_unmap_pages)(struct ary_file *file);
 
 	/* These may be NULL. */
+	enum ary_status (*dir_exchange)(struct ary_dir *dir, const char *a, const char *b,
+					struct ary_error *err);
 	enum ary_status (*file_allocate)(struct ary_file *file, uint64_t size,
 					 struct ary_error *err);
 	void (*file_trim)(struct ary_file *file);
@@ -158,6 +160,11 @@ ARY_MUST_CHECK enum ary_status ary_dir_sync_if_able(struct ary_dir *dir, struct 
 /* Renames FROM to TO and replaces TO if it exists, atomically. */
 ARY_MUST_CHECK enum ary_status ary_dir_rename(struct ary_dir *dir, const char *from, const char *to,
 					      struct ary_error *err);
+
+/* Exchanges the names of the files A and B, atomically. NOT_FOUND if one is missing. UNSUPPORTED if
+ * the system or the file system cannot. */
+ARY_MUST_CHECK enum ary_status ary_dir_exchange(struct ary_dir *dir, const char *a, const char *b,
+						struct ary_error *err);
 
 ARY_MUST_CHECK enum ary_status ary_dir_unlink(struct ary_dir *dir, const char *name,
 					      struct ary_error *err);

@@ -417,6 +417,7 @@ struct ary_env *ary_env_posix(void)
 		.dir_list = ary_posix_dir_list,
 		.dir_sync = ary_posix_dir_sync,
 		.dir_rename = ary_posix_dir_rename,
+		.dir_exchange = ary_posix_dir_exchange,
 		.dir_unlink = ary_posix_dir_unlink,
 		.dir_lock = ary_posix_dir_lock,
 		.dir_lock_shared = ary_posix_dir_lock_shared,

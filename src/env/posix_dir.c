@@ -275,6 +275,24 @@ enum ary_status ary_posix_dir_rename(struct ary_dir *dir, const char *from, cons
 	return status;
 }
 
+enum ary_status ary_posix_dir_exchange(struct ary_dir *dir, const char *a, const char *b,
+				       struct ary_error *err)
+{
+	struct posix_dir *self = dir_of(dir);
+	unsigned tries = 0;
+	int result;
+
+	do {
+		result = renameat2(self->fd, a, self->fd, b, RENAME_EXCHANGE);
+	} while (result != 0 && ary_posix_retry(&tries));
+	if (result == 0)
+		return ARY_OK;
+	/* EPERM: a sandbox does not know the call. */
+	bool is_unknown = errno == EINVAL || errno == ENOSYS || errno == EPERM;
+	return ary_fail_errno(err, is_unknown ? ENOTSUP : errno, "cannot exchange %s/%s and %s",
+			      self->path, a, b);
+}
+
 enum ary_status ary_posix_dir_unlink(struct ary_dir *dir, const char *name, struct ary_error *err)
 {
 	struct posix_dir *self = dir_of(dir);

@@ -129,6 +129,8 @@ enum ary_status ary_posix_dir_list(struct ary_dir *dir, ary_name_visit visit, vo
 enum ary_status ary_posix_dir_sync(struct ary_dir *dir, struct ary_error *err);
 enum ary_status ary_posix_dir_rename(struct ary_dir *dir, const char *from, const char *to,
 				     struct ary_error *err);
+enum ary_status ary_posix_dir_exchange(struct ary_dir *dir, const char *a, const char *b,
+				       struct ary_error *err);
 enum ary_status ary_posix_dir_unlink(struct ary_dir *dir, const char *name, struct ary_error *err);
 enum ary_status ary_posix_dir_lock(struct ary_dir *dir, const char *name, struct ary_dir *folder,
 				   struct ary_file **out, struct ary_error *err);

@@ -116,7 +116,12 @@ enum ary_status ary_vote_write(struct ary_dir *root, const struct ary_vote *vote
 	int printed = snprintf(line, sizeof(line), "{\"term\":%" PRIu64 ",\"vote\":%" PRIu64,
 			       vote->term, vote->voted_for);
 
-	return ary_small_file_replace(root, ARY_FILENAME_TERM, line, printed, err);
+	return ary_small_file_swap(root, ARY_FILENAME_TERM, line, printed, err);
+}
+
+void ary_vote_reserve(struct ary_dir *root)
+{
+	ary_small_file_make_spare(root, ARY_FILENAME_TERM);
 }
 
 static enum ary_status read_vote(struct ary_bytes line, struct ary_vote *out, struct ary_error *err)

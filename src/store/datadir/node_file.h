@@ -65,4 +65,7 @@ ARY_MUST_CHECK enum ary_status ary_node_write(struct ary_dir *root, const struct
 ARY_MUST_CHECK enum ary_status ary_vote_write(struct ary_dir *root, const struct ary_vote *vote,
 					      struct ary_error *err);
 
+/* Reserves the disk space for all later votes, if there is some. ary_vote_write does so too. */
+void ary_vote_reserve(struct ary_dir *root);
+
 #endif

@@ -22,6 +22,17 @@ ARY_MUST_CHECK enum ary_status ary_small_file_replace(struct ary_dir *root, cons
 						      char line[ARY_SMALL_FILE_BYTES_MAX],
 						      int printed, struct ary_error *err);
 
+/* As ary_small_file_replace, for a file that must be replaced on a full disk too. Double buffering:
+ * overwrites the *spare* file NAME.tmp, and exchanges the two names, so that no block is allocated
+ * or freed. Makes a spare if there is none. If the process was killed during an earlier call, sync
+ * ROOT first. */
+ARY_MUST_CHECK enum ary_status ary_small_file_swap(struct ary_dir *root, const char *name,
+						   char line[ARY_SMALL_FILE_BYTES_MAX], int printed,
+						   struct ary_error *err);
+
+/* Gives file NAME a spare, if it has none and there is space. */
+void ary_small_file_make_spare(struct ary_dir *root, const char *name);
+
 /* Reads file NAME and verifies its checksum. *SIZE_OUT is 0 if the file does not exist. CORRUPT,
  * IO. */
 ARY_MUST_CHECK enum ary_status ary_small_file_read(struct ary_dir *root, const char *name,

@@ -163,13 +163,12 @@ static uint64_t vector_count(const struct crash *crash, uint64_t limit)
 
 static bool is_same_name(const char *name, const struct sim_dir_change *change)
 {
-	return strcmp(name, change->name) == 0 ||
-	       (change->change == SIM_RENAME && strcmp(name, change->to) == 0);
+	return strcmp(name, change->name) == 0 || strcmp(name, change->to) == 0;
 }
 
 static bool touches(const struct sim_dir_change *a, const struct sim_dir_change *b)
 {
-	return is_same_name(a->name, b) || (a->change == SIM_RENAME && is_same_name(a->to, b));
+	return is_same_name(a->name, b) || (a->to[0] != '\0' && is_same_name(a->to, b));
 }
 
 /* Whether the changes taken keep the order per name: none without those before it. */

@@ -179,6 +179,10 @@ void sim_names_change(struct sim_names *names, const struct sim_dir_change *chan
 		drop_name(names, change->name, change->inode);
 		put_name(names, change->to, change->inode);
 		break;
+	case SIM_EXCHANGE:
+		put_name(names, change->name, change->other_inode);
+		put_name(names, change->to, change->inode);
+		break;
 	case SIM_UNLINK:
 		drop_name(names, change->name, change->inode);
 		break;
@@ -284,6 +288,20 @@ void sim_disk_rename(struct sim_disk *disk, const char *from, const char *to)
 	ARY_CHECK(change.inode >= 0);
 	snprintf(change.name, sizeof(change.name), "%s", from);
 	snprintf(change.to, sizeof(change.to), "%s", to);
+	change_dir(disk, &change);
+}
+
+void sim_disk_exchange(struct sim_disk *disk, const char *a, const char *b)
+{
+	struct sim_dir_change change = {
+		.change = SIM_EXCHANGE,
+		.inode = sim_names_find(&disk->cache, a),
+		.other_inode = sim_names_find(&disk->cache, b),
+	};
+
+	ARY_CHECK(change.inode >= 0 && change.other_inode >= 0);
+	snprintf(change.name, sizeof(change.name), "%s", a);
+	snprintf(change.to, sizeof(change.to), "%s", b);
 	change_dir(disk, &change);
 }
 

@@ -62,14 +62,15 @@ struct sim_names {
 	size_t count;
 };
 
-enum sim_change { SIM_LINK, SIM_RENAME, SIM_UNLINK };
+enum sim_change { SIM_LINK, SIM_RENAME, SIM_EXCHANGE, SIM_UNLINK };
 
 /* A change of a folder that is not durable yet. */
 struct sim_dir_change {
 	enum sim_change change;
 	int inode;
 	char name[SIM_NAME_BYTES];
-	char to[SIM_NAME_BYTES]; /* the new name, for SIM_RENAME */
+	char to[SIM_NAME_BYTES]; /* the new name, for SIM_RENAME and SIM_EXCHANGE */
+	int other_inode; /* for SIM_EXCHANGE: the file that gets `name` */
 };
 
 struct sim_disk {
@@ -121,6 +122,7 @@ int sim_disk_create(struct sim_disk *disk, const char *name);
 /* Adds NAME with BYTES, durably. */
 void sim_disk_put(struct sim_disk *disk, const char *name, struct ary_bytes bytes);
 void sim_disk_rename(struct sim_disk *disk, const char *from, const char *to);
+void sim_disk_exchange(struct sim_disk *disk, const char *a, const char *b);
 void sim_disk_unlink(struct sim_disk *disk, const char *name);
 /* Makes the changes of FOLDER durable: "", SIM_OUTER or SIM_ARCHIVE. */
 void sim_disk_sync_dir(struct sim_disk *disk, const char *folder);

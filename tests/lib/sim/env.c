@@ -143,8 +143,8 @@ static enum ary_status dir_sync(struct ary_dir *dir, struct ary_error *err)
 	return ARY_OK;
 }
 
-static enum ary_status dir_rename(struct ary_dir *dir, const char *from, const char *to,
-				  struct ary_error *err)
+static enum ary_status move(struct ary_dir *dir, const char *from, const char *to, bool exchanges,
+			    struct ary_error *err)
 {
 	struct sim_env *sim = env_of(dir->env);
 	char full_from[SIM_NAME_BYTES];
@@ -153,15 +153,27 @@ static enum ary_status dir_rename(struct ary_dir *dir, const char *from, const c
 
 	(void)disk_name(dir, from, full_from);
 	(void)disk_name(dir, to, full_to);
-	if (!is_there(sim, full_from))
+	if (!is_there(sim, full_from) || (exchanges && !is_there(sim, full_to)))
 		return ary_fail_errno(err, ENOENT, "%s", full_from);
 	enum sim_verdict verdict = judge(sim, &call);
 	if (verdict != SIM_DO)
 		return answer(verdict, full_from, err);
 	ary_mutex_lock(&sim->lock);
-	sim_disk_rename(&sim->disk, full_from, full_to);
+	(exchanges ? sim_disk_exchange : sim_disk_rename)(&sim->disk, full_from, full_to);
 	ary_mutex_unlock(&sim->lock);
 	return ARY_OK;
+}
+
+static enum ary_status dir_rename(struct ary_dir *dir, const char *from, const char *to,
+				  struct ary_error *err)
+{
+	return move(dir, from, to, false, err);
+}
+
+static enum ary_status dir_exchange(struct ary_dir *dir, const char *a, const char *b,
+				    struct ary_error *err)
+{
+	return move(dir, a, b, true, err);
 }
 
 static enum ary_status dir_unlink(struct ary_dir *dir, const char *name, struct ary_error *err)
@@ -516,6 +528,7 @@ static const struct ary_env_ops sim_ops = {
 	.dir_list = dir_list,
 	.dir_sync = dir_sync,
 	.dir_rename = dir_rename,
+	.dir_exchange = dir_exchange,
 	.dir_unlink = dir_unlink,
 	.dir_lock = dir_lock,
 	.dir_lock_shared = dir_lock_shared,

@@ -32,7 +32,7 @@ struct fault_row {
 /* The number of env operations without the optional ones at their end, which fail no caller, and
  * the indexes of the two that have no row. Only event loops call file_read_cached, which fails as
  * file_read_at does. Only files of a MiB get file_write_back. */
-enum { FAULT_OPTIONAL = 5 };
+enum { FAULT_OPTIONAL = 6 };
 enum { FAULT_OPERATIONS = 22, FAULT_OPERATION_CACHED = 14, FAULT_OPERATION_WRITE_BACK = 18 };
 extern const struct fault_row fault_rows[];
 extern const size_t fault_row_count;

@@ -97,11 +97,35 @@ TEST(leftover_temporary_file_does_not_block_a_vote)
 	const struct ary_vote vote = {.term = 3};
 	struct ary_vote read;
 
-	sim_disk_put(&sim.disk, "../TERM.tmp", ary_bytes_of("half"));
+	sim_disk_put(&sim.disk, "../TERM.tmp",
+		     ary_bytes_of("a leftover that is longer than the line of the next vote"));
 	assert_int_equal(ary_vote_write(root, &vote, NULL), ARY_OK);
 	assert_int_equal(ary_vote_read(root, &read, NULL), ARY_OK);
 	assert_int_equal(read.term, 3);
-	assert_null(sim_disk_find(&sim.disk, "../TERM.tmp").bytes);
+}
+
+/* As a full disk on which another program takes each block that is freed. */
+static enum sim_verdict refuse_new_blocks(void *context, struct sim_call *call)
+{
+	(void)context;
+	return call->op == SIM_OP_CREATE ? SIM_FAIL_SPACE : SIM_DO;
+}
+
+TEST(votes_are_stored_on_a_full_disk)
+{
+	struct ary_vote read;
+
+	put_term("{\"term\":1,\"vote\":0");
+	ary_vote_reserve(root);
+	sim.hook = refuse_new_blocks;
+	for (uint64_t term = 2; term < 6; term++) {
+		const struct ary_vote vote = {.term = term, .voted_for = term % 2 * ARY_SEQ_MAX};
+
+		assert_int_equal(ary_vote_write(root, &vote, NULL), ARY_OK);
+		assert_int_equal(ary_vote_read(root, &read, NULL), ARY_OK);
+		assert_int_equal(read.term, term);
+		assert_int_equal(read.voted_for, vote.voted_for);
+	}
 }
 
 /* Each bit is flipped, and the file is cut off at each byte. */
@@ -183,7 +207,7 @@ TEST(failed_write_leaves_the_old_or_the_new_vote)
 		sim.hook_context = &rest;
 		enum ary_status status = ary_vote_write(root, &new, NULL);
 		sim.hook = NULL;
-		assert_int_equal(status, rest < 0 ? ARY_IO : ARY_OK);
+		assert_true(status == ARY_OK || (status == ARY_IO && rest < 0));
 		assert_int_equal(ary_vote_read(root, &vote, NULL), ARY_OK);
 		assert_true(vote.term == new.term || (vote.term == old.term && status != ARY_OK));
 		calls++;
