@@ -123,10 +123,15 @@ static enum ary_status status_of_errno(int os_errno)
 	}
 }
 
+bool ary_error_lacks_space(const struct ary_error *err)
+{
+	return err->status == ARY_NO_SPACE || err->os_errno == ENOSPC || err->os_errno == EDQUOT;
+}
+
 bool ary_error_is_transient(const struct ary_error *err)
 {
-	return err->status == ARY_NO_SPACE || err->status == ARY_NO_MEMORY ||
-	       err->status == ARY_BUSY || err->os_errno == ENOSPC || err->os_errno == EDQUOT;
+	return ary_error_lacks_space(err) || err->status == ARY_NO_MEMORY ||
+	       err->status == ARY_BUSY;
 }
 
 enum ary_status ary_fail_errno(struct ary_error *err, int os_errno, const char *format, ...)

@@ -76,10 +76,12 @@ ARY_COLD enum ary_status ary_fail(struct ary_error *err, enum ary_status status,
 ARY_COLD enum ary_status ary_fail_errno(struct ary_error *err, int os_errno, const char *format,
 					...) ARY_PRINTF(3, 4);
 
+/* Whether ERR is a lack of disk space. ENOSPC and EDQUOT count whatever the status is, because some
+ * file systems report them only in fsync, where the status is UNCERTAIN. */
+bool ary_error_lacks_space(const struct ary_error *err);
+
 /* Whether ERR may be transient: a lack of disk space, memory or file descriptors. A node should not
- * exit on such an error: its supervisor might reach the restart limit, and leave it down. ENOSPC
- * and EDQUOT count whatever the status is, because some file systems report them only in fsync,
- * where the status is UNCERTAIN. */
+ * exit on such an error: its supervisor might reach the restart limit, and leave it down. */
 bool ary_error_is_transient(const struct ary_error *err);
 
 /* Prefixes the text of ERR with the printf-style FORMAT and ": ". Returns the status of ERR. If ERR

@@ -3,9 +3,11 @@
  * calls none of the others. */
 #include <string.h>
 
+#include "base/check.h"
 #include "base/memory/memory.h"
 #include "base/number.h"
 #include "cluster/cluster_private.h"
+#include "cluster/invariants.h"
 #include "cluster/timeouts.h"
 #include "store/space/admission.h"
 
@@ -152,7 +154,8 @@ bool ary_cluster_can_participate(struct ary_cluster *cluster, size_t peer)
 
 bool ary_cluster_is_disk_full(struct ary_cluster *cluster)
 {
-	return ary_space_ask_cached(atomic_load(&cluster->store)) == ARY_SPACE_FULL ||
+	return ary_raft_is_passive(cluster->raft) ||
+	       ary_space_ask_cached(atomic_load(&cluster->store)) == ARY_SPACE_FULL ||
 	       (cluster->room.stranded_seq != 0 && cluster->room.own.stop == ARY_ROOM_STOP_DISK);
 }
 
@@ -210,4 +213,17 @@ enum ary_status ary_cluster_check_members(const struct ary_cluster *cluster,
 			"this is the directory of the node %s; start it with that --peer-address",
 			self->address);
 	return ARY_OK;
+}
+
+enum ary_status ary_cluster_store_vote(void *context, uint64_t term, uint64_t vote,
+				       struct ary_error *err)
+{
+	struct ary_cluster *cluster = context;
+
+	ARY_DCHECK(ary_invariants_may_vote(cluster, term, vote));
+	cluster->vote = (struct ary_vote){.term = term, .voted_for = vote};
+	enum ary_status status = ary_vote_write(cluster->root, &cluster->vote, err);
+	if (status == ARY_OK)
+		atomic_store(&cluster->stored_term, term);
+	return status;
 }

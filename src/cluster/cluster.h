@@ -49,10 +49,10 @@ struct ary_cluster_options {
 	/* The memory budget of the clients' requests; borrowed until the stop. With a memory cap,
 	 * the writes that peers forward are charged to it too. NULL: they are not. */
 	struct ary_budget *flight_bytes;
-	/* Called once, on any thread, if this node has fallen so far behind that it needs a
-	 * snapshot install (a new copy of the store). The caller stops everything and starts
+	/* Called once, on any thread, if this node needs a snapshot install (a new copy of the
+	 * store), or has room again to repair its log. The caller stops everything and starts
 	 * again. */
-	void (*must_copy)(void *context);
+	void (*must_reopen)(void *context);
 	/* Called on any thread, perhaps often, if a damaged record was read from the store.
 	 * Reopening the store repairs it from a peer. */
 	void (*damaged)(void *context, const struct ary_error *err);

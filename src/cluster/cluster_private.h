@@ -217,6 +217,7 @@ struct ary_cluster {
 	uint64_t transfer_due_ms; /* when an unfit leader may try the next transfer */
 	uint64_t announce_ms;	  /* when to send the commit index to the followers; 0: never */
 	bool is_announce_due;
+	uint64_t trial_ms; /* when this passive node next tries a write; UINT64_MAX: never */
 	/* the group commit being replicated; its `last` is 0 if there is none */
 	struct ary_replicator_group group;
 	uint64_t group_first;
@@ -404,6 +405,22 @@ ARY_MUST_CHECK enum ary_status ary_cluster_yield_leadership(struct ary_cluster *
 ARY_MUST_CHECK enum ary_status ary_cluster_yield_if_unfit(struct ary_cluster *cluster,
 							  struct ary_error *err);
 
+/* Call this when Raft or the store has failed with ERR. If that is a lack of disk space, makes this
+ * node passive (passive.c), and returns OK. Threads of these four: the commit thread. */
+ARY_MUST_CHECK enum ary_status ary_cluster_become_passive(struct ary_cluster *cluster,
+							  struct ary_error *err);
+
+/* Call this when Raft has started as a passive node, because of CAUSE. */
+void ary_cluster_note_passive(struct ary_cluster *cluster, const struct ary_error *cause);
+
+/* Whether a small file can be written now, as a trial shows. */
+bool ary_cluster_can_write(struct ary_cluster *cluster);
+
+/* Fails if the store is read-only, unless this node is passive because of that. Lets a passive node
+ * take entries again when it has room. Due at `trial_ms`. */
+ARY_MUST_CHECK enum ary_status ary_cluster_check_store(struct ary_cluster *cluster,
+						       struct ary_error *err);
+
 /* Snapshot install: replaces this node's store by a copy from peer FROM. After a failure the node
  * may have no store, and must copy again. If WANTS_LEADER is set and this node is already a member,
  * the copy fails unless FROM is the leader. Sets *HAS_ADVANCED_OUT to whether new bytes have
@@ -412,10 +429,16 @@ ARY_MUST_CHECK enum ary_status ary_cluster_copy_from(struct ary_cluster *cluster
 						     bool wants_leader, bool *has_advanced_out,
 						     struct ary_error *err);
 
-/* Prepares an open store for a snapshot install. If possible, saves the entries that the incoming
- * copy may lack to the file KEPT (cluster/repair/surviving_tail.h). Threads: the commit thread. */
-ARY_MUST_CHECK enum ary_status ary_cluster_keep_tail(struct ary_cluster *cluster,
-						     struct ary_error *err);
+/* Begins a snapshot install, because the leader of TERM can no longer send the entries that this
+ * node lacks. Records in the file NODE that a copy is needed, and calls `options.must_reopen`. Does
+ * nothing while the disk is too full for that file. Threads: the commit thread. */
+ARY_MUST_CHECK enum ary_status ary_cluster_begin_copy(struct ary_cluster *cluster, uint64_t term,
+						      struct ary_error *err);
+
+/* This is `store_vote` of struct ary_raft_driver. Sets `vote`, even if it cannot be stored.
+ * Threads: the commit thread. */
+ARY_MUST_CHECK enum ary_status ary_cluster_store_vote(void *context, uint64_t term, uint64_t vote,
+						      struct ary_error *err);
 
 /* Opens the folder of the segments into *LOGS_OUT. If LOCK_OUT is not NULL, also locks the store,
  * and returns the lock file there. The caller closes the folder and the lock file, also after a

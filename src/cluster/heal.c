@@ -37,7 +37,8 @@ static enum ary_status keep_tail(struct ary_cluster *cluster, struct ary_dir *lo
 	return status;
 }
 
-enum ary_status ary_cluster_keep_tail(struct ary_cluster *cluster, struct ary_error *err)
+/* If possible, saves the entries that the coming copy may lack (repair/surviving_tail.h). */
+static enum ary_status try_to_keep_tail(struct ary_cluster *cluster, struct ary_error *err)
 {
 	struct ary_dir *logs = NULL;
 	enum ary_status status = ary_cluster_open_logs(cluster, &logs, NULL, err);
@@ -53,6 +54,39 @@ enum ary_status ary_cluster_keep_tail(struct ary_cluster *cluster, struct ary_er
 		 "hint=\"this node can copy the store only from the leader\"");
 	/* Remove any older KEPT file, or its entries would be appended to the coming copy. */
 	return ary_kept_file_remove(cluster->root, err);
+}
+
+enum ary_status ary_cluster_begin_copy(struct ary_cluster *cluster, uint64_t term,
+				       struct ary_error *err)
+{
+	if (!ary_cluster_can_write(cluster))
+		return ARY_OK;
+	ary_mutex_lock(&cluster->lock);
+	bool is_first = !cluster->node.is_copying;
+	cluster->node.is_copying = true;
+	cluster->node.has_own_log = true;
+	const struct ary_node node = cluster->node;
+	ary_mutex_unlock(&cluster->lock);
+	if (!is_first)
+		return ARY_OK;
+	/* Persist TERM, so that the copy comes from a leader of this term or a later one. Only such
+	 * a leader has every entry that this node has acknowledged. */
+	enum ary_status status = ary_cluster_store_vote(
+		cluster, term, term == cluster->vote.term ? cluster->vote.voted_for : 0, err);
+	if (status == ARY_OK)
+		status = try_to_keep_tail(cluster, err);
+	if (status != ARY_OK)
+		return status;
+	status = ary_node_write(cluster->root, &node, err);
+	/* The entries saved in the file KEPT may have used up the last disk space. Remove that
+	 * file, and try again. */
+	if (status == ARY_NO_SPACE && ary_kept_file_remove(cluster->root, NULL) == ARY_OK)
+		status = ary_node_write(cluster->root, &node, err);
+	if (status != ARY_OK)
+		return status;
+	ary_diag(ARY_DIAG_WARN, "too_far_behind", "hint=\"this node copies the store again\"");
+	cluster->options.must_reopen(cluster->options.context);
+	return ARY_OK;
 }
 
 /* Scans the damaged store, and sets `surviving_tail`. */

@@ -18,7 +18,7 @@ bool ary_invariants_may_send(const struct ary_cluster *cluster,
 {
 	const struct ary_store *store = atomic_load(&cluster->store);
 
-	if (message->is_pre_vote)
+	if (message->is_pre_vote || (ary_raft_is_passive(cluster->raft) && !message->is_granted))
 		return true;
 	if (message->term > atomic_load(&cluster->stored_term))
 		return false;

@@ -23,19 +23,6 @@ static struct ary_store *store_of(const struct ary_cluster *cluster)
 
 /* ---- Storage callbacks for Raft ---- */
 
-static enum ary_status store_vote(void *context, uint64_t term, uint64_t vote,
-				  struct ary_error *err)
-{
-	struct ary_cluster *cluster = context;
-
-	ARY_DCHECK(ary_invariants_may_vote(cluster, term, vote));
-	cluster->vote = (struct ary_vote){.term = term, .voted_for = vote};
-	enum ary_status status = ary_vote_write(cluster->root, &cluster->vote, err);
-	if (status == ARY_OK)
-		atomic_store(&cluster->stored_term, term);
-	return status;
-}
-
 static enum ary_status truncate_log(void *context, uint64_t seq, struct ary_error *err)
 {
 	struct ary_cluster *cluster = context;
@@ -101,48 +88,17 @@ static enum ary_status apply(void *context, uint64_t seq, struct ary_error *err)
 {
 	struct ary_cluster *cluster = context;
 	struct ary_store *store = store_of(cluster);
-	enum ary_status status = ary_raft_log_commit(store, seq, err);
 
+	/* After a failed sync, the file may lack the entries. */
+	if (atomic_load(&store->read_only))
+		return ARY_OK;
+	enum ary_status status = ary_raft_log_commit(store, seq, err);
 	if (status == ARY_OK)
 		ary_read_index_applied(&cluster->read_index, ary_visibility_seq(store));
 	return status;
 }
 
 /* ---- Receiving ---- */
-
-/* Begins a snapshot install, because the leader of TERM can no longer send the entries that this
- * node lacks. Records in the file NODE that a copy is needed, and tells the server through the
- * callback `options.must_copy`. */
-static enum ary_status begin_copy(struct ary_cluster *cluster, uint64_t term, struct ary_error *err)
-{
-	ary_mutex_lock(&cluster->lock);
-	bool is_first = !cluster->node.is_copying;
-	cluster->node.is_copying = true;
-	cluster->node.has_own_log = true;
-	const struct ary_node node = cluster->node;
-	ary_mutex_unlock(&cluster->lock);
-	if (!is_first)
-		return ARY_OK;
-	/* Persist TERM, so that the copy comes from a leader of this term or a later one. Only such
-	 * a leader has every entry that this node has acknowledged. */
-	enum ary_status status =
-		store_vote(cluster, term, term == cluster->vote.term ? cluster->vote.voted_for : 0,
-			   err);
-	if (status == ARY_OK)
-		status = ary_cluster_keep_tail(cluster, err);
-	if (status != ARY_OK)
-		return status;
-	status = ary_node_write(cluster->root, &node, err);
-	/* The entries saved in the file KEPT may have used up the last disk space. Remove that
-	 * file, and try again. */
-	if (status == ARY_NO_SPACE && ary_kept_file_remove(cluster->root, NULL) == ARY_OK)
-		status = ary_node_write(cluster->root, &node, err);
-	if (status != ARY_OK)
-		return status;
-	ary_diag(ARY_DIAG_WARN, "too_far_behind", "hint=\"this node copies the store again\"");
-	cluster->options.must_copy(cluster->options.context);
-	return ARY_OK;
-}
 
 /* Returns the leader's clock reading in MESSAGE, an AppendEntries. Returns 0 if the leader may not
  * have committed an entry of its term yet. Until then a new leader does not use its own clock, so
@@ -190,7 +146,7 @@ static enum ary_status receive(struct ary_cluster *cluster, struct ary_inbound_m
 					    message->seq_term;
 		if (log.last < message->seq || has_conflict)
 			return ary_room_wants_copy(cluster, message->peer_id, true)
-				       ? begin_copy(cluster, message->term, err)
+				       ? ary_cluster_begin_copy(cluster, message->term, err)
 				       : ARY_OK;
 		/* This node already has the entries that the InstallSnapshot offers, so it needs no
 		 * copy. Treat the message as a heartbeat, whose result tells the leader that the
@@ -203,8 +159,12 @@ static enum ary_status receive(struct ary_cluster *cluster, struct ary_inbound_m
 	if (inbound->is_commit_hint && message->seq > log.last)
 		return ARY_OK;
 	if (message->kind == ARY_RAFT_APPEND_ENTRIES && message->term == cluster->vote.term &&
-	    ary_room_wants_copy(cluster, message->peer_id, false))
-		return begin_copy(cluster, message->term, err);
+	    ary_room_wants_copy(cluster, message->peer_id, false)) {
+		enum ary_status status = ary_cluster_begin_copy(cluster, message->term, err);
+
+		if (status != ARY_OK || cluster->node.is_copying)
+			return status;
+	}
 	/* Without room, treat the message as a heartbeat. The node catches up later. */
 	if (message->count > 0 && !ary_room_admit_entries(cluster, ary_buf_view(&inbound->lines)))
 		message->count = 0;
@@ -222,6 +182,10 @@ static enum ary_status receive(struct ary_cluster *cluster, struct ary_inbound_m
 		ary_cluster_note_result(cluster, message);
 	enum ary_status status =
 		ary_raft_receive(cluster->raft, ary_cluster_now_ms(cluster), message, err);
+	/* A node that becomes passive forgets its leader, and has not answered yet. */
+	if (status != ARY_OK && cluster->group.last == 0 &&
+	    ary_cluster_become_passive(cluster, err) == ARY_OK)
+		status = ary_raft_receive(cluster->raft, ary_cluster_now_ms(cluster), message, err);
 	cluster->inbound = NULL;
 	if (status == ARY_OK && message->kind == ARY_RAFT_APPEND_ENTRIES_RESULT)
 		ary_cluster_send_more(cluster, message);
@@ -254,26 +218,40 @@ static enum ary_status receive_all(struct ary_cluster *cluster, bool in_group, u
 
 /* ---- The replicator's callbacks ---- */
 
-static void fail(struct ary_cluster *cluster, const struct ary_error *err)
+static void end_group(struct ary_cluster *cluster)
 {
+	cluster->group.last = 0;
+	ary_shared_frames_unref(cluster->group_frames);
+	cluster->group_frames = NULL;
+}
+
+/* Handles the failure ERR. Returns whether this node stays in Raft, as a passive node. */
+static bool fail(struct ary_cluster *cluster, struct ary_error *err)
+{
+	end_group(cluster);
+	if (cluster->raft != NULL && ary_cluster_become_passive(cluster, err) == ARY_OK) {
+		ary_cluster_publish(cluster);
+		return true;
+	}
 	ary_replicator_fail(store_of(cluster), err);
 	ary_mutex_lock(&cluster->lock);
 	cluster->view.is_leader = false;
 	cluster->view.leader = 0;
 	ary_mutex_unlock(&cluster->lock);
 	if (atomic_exchange(&cluster->is_broken, true))
-		return;
+		return false;
 	ary_membership_abort_all(&cluster->membership);
 	ary_forwards_tick(&cluster->forwards, UINT64_MAX);
 	ary_read_index_tick(&cluster->read_index, UINT64_MAX);
 	cluster->options.failed(cluster->options.context, err);
+	return false;
 }
 
 static enum ary_status start_raft(struct ary_cluster *cluster, struct ary_error *err)
 {
 	const struct ary_raft_driver driver = {
 		.context = cluster,
-		.store_vote = store_vote,
+		.store_vote = ary_cluster_store_vote,
 		.truncate = truncate_log,
 		.append = append_entries,
 		.begin_term = begin_term,
@@ -307,6 +285,16 @@ static enum ary_status start_raft(struct ary_cluster *cluster, struct ary_error 
 		cluster->vote = (struct ary_vote){.term = term};
 	atomic_store(&cluster->stored_term, cluster->vote.term);
 	ary_vote_reserve(cluster->root);
+	cluster->trial_ms = UINT64_MAX;
+	status = ary_store_check_writable(store_of(cluster), err);
+	if (status == ARY_OK)
+		status = ary_raft_start(&options, cluster->vote.term, cluster->vote.voted_for, &log,
+					&driver, &cluster->raft, err);
+	if (status == ARY_OK || !ary_error_lacks_space(err))
+		return status;
+	ary_cluster_note_passive(cluster, err);
+	ary_raft_log_describe(store_of(cluster), &log);
+	options.is_passive = true;
 	return ary_raft_start(&options, cluster->vote.term, cluster->vote.voted_for, &log, &driver,
 			      &cluster->raft, err);
 }
@@ -370,11 +358,9 @@ static uint64_t run_once(struct ary_cluster *cluster)
 	bool has_more = false;
 	struct ary_error err;
 
-	if (ary_store_ready(store_of(cluster), &err) == ARY_READ_ONLY ||
-	    process_events(cluster, &has_more, &err) != ARY_OK) {
-		fail(cluster, &err);
-		return UINT32_MAX;
-	}
+	if (ary_cluster_check_store(cluster, &err) != ARY_OK ||
+	    process_events(cluster, &has_more, &err) != ARY_OK)
+		return fail(cluster, &err) ? 0 : UINT32_MAX;
 	ary_cluster_publish(cluster);
 	if (ary_raft_may_write(cluster->raft))
 		atomic_store(&cluster->uncommitted_ms, 0);
@@ -389,7 +375,7 @@ static uint64_t run_once(struct ary_cluster *cluster)
 	ary_clock_skew_tick(cluster, now);
 	uint64_t due = ary_min_u64(ary_raft_due_ms(cluster->raft), cluster->clocks.due_ms);
 	due = ary_min_u64(due, ary_cluster_announce(cluster, now));
-	due = ary_cluster_clamp_due_ms(cluster, now, due);
+	due = ary_cluster_clamp_due_ms(cluster, now, ary_min_u64(due, cluster->trial_ms));
 	return due > now && !has_more ? due - now : 0;
 }
 
@@ -440,13 +426,6 @@ static const char *old_member(void *context)
 	return NULL;
 }
 
-static void end_group(struct ary_cluster *cluster)
-{
-	cluster->group.last = 0;
-	ary_shared_frames_unref(cluster->group_frames);
-	cluster->group_frames = NULL;
-}
-
 static enum ary_status submit(void *context, const struct ary_replicator_group *group,
 			      struct ary_error *err)
 {
@@ -464,9 +443,10 @@ static enum ary_status submit(void *context, const struct ary_replicator_group *
 		ary_cluster_send_group(cluster);
 		return ARY_OK;
 	}
-	end_group(cluster);
-	if (status == ARY_CANCELLED)
+	if (status == ARY_CANCELLED) {
+		end_group(cluster);
 		return status;
+	}
 	/* The outcome is unknown: the group stays in the log, and followers may have it. */
 	fail(cluster, err);
 	return ARY_UNCERTAIN;
@@ -511,11 +491,11 @@ static enum ary_status wait_for_quorum(void *context, struct ary_error *err)
 	struct ary_raft *raft = cluster->raft;
 	enum ary_status status = await_group(cluster, err);
 
-	end_group(cluster);
 	if (status != ARY_OK) {
 		fail(cluster, err);
 		return ARY_UNCERTAIN;
 	}
+	end_group(cluster);
 	bool is_committed = ary_raft_group_state(raft) == ARY_GROUP_COMMITTED;
 	ary_raft_close_group(raft);
 	if (is_committed) {

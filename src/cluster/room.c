@@ -262,11 +262,13 @@ static void judge_voters(struct ary_cluster *cluster)
 	check_quorum(cluster, &voters);
 }
 
-/* A node that needs a copy which would not fit has stopped too. */
+/* A passive node has stopped too, and so has one that needs a copy which would not fit. */
 static enum ary_room_stop find_stop(struct ary_cluster *cluster, const struct ary_room *room)
 {
 	const struct ary_room_report leader = ary_room_report_of(cluster, cluster->view.leader);
 
+	if (ary_raft_is_passive(cluster->raft))
+		return ARY_ROOM_STOP_DISK;
 	if (cluster->room.stranded_seq != room->seq)
 		cluster->room.stranded_seq = 0;
 	return cluster->room.stranded_seq != 0 && leader.id != 0 && room->stop == ARY_ROOM_NO_STOP
@@ -369,7 +371,8 @@ bool ary_room_must_yield(struct ary_cluster *cluster)
 
 bool ary_room_admit_entries(struct ary_cluster *cluster, struct ary_bytes lines)
 {
-	bool is_admitted = ary_capacity_admit(store_of(cluster), lines);
+	bool is_admitted = !atomic_load(&store_of(cluster)->read_only) &&
+			   ary_capacity_admit(store_of(cluster), lines);
 
 	cluster->room.is_outdated |= !is_admitted || cluster->room.own.stop != ARY_ROOM_NO_STOP;
 	return is_admitted;

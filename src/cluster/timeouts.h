@@ -64,6 +64,8 @@ enum {
 	ARY_QUORUM_TIMEOUT_MS = 10000,
 	/* The least time between resends to a follower that reports a full disk. */
 	ARY_FULL_BACKOFF_MS = 5000,
+	/* How often a passive node tries whether its disk has room again. */
+	ARY_SPACE_TRIAL_MS = 500,
 };
 
 /* Requests */

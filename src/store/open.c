@@ -277,7 +277,8 @@ enum ary_status ary_store_open(const struct ary_store_options *options, struct a
 	if (options->no_expiry_writes &&
 	    (status == ARY_READ_ONLY || (status != ARY_OK && is_denied(err != NULL ? err : &own))))
 		return open_store(options, true, out, err);
-	bool may_only_read = options->replicator == NULL &&
+	/* A node that bootstraps a cluster has no log yet with which it could be a member. */
+	bool may_only_read = options->members == NULL &&
 			     (options->scrub || options->no_expiry_writes);
 	if (status != ARY_OK && may_only_read &&
 	    open_despite_full_disk(options, err != NULL ? err : &own, out))

@@ -248,12 +248,12 @@ enum ary_status ary_admin_cluster_check(const struct ary_cluster_state *state, b
 	if (!has_store)
 		return ARY_OK;
 	if (state->leader == SIZE_MAX)
-		return fail_with_missing(
-			state,
-			state->self < state->count && state->members[state->self].is_full
-				? "no leader, and this node cannot vote, because its disk is full"
-				: "no leader",
-			err);
+		return fail_with_missing(state,
+					 state->self < state->count &&
+							 state->members[state->self].is_full
+						 ? "no leader, and this node's disk is full"
+						 : "no leader",
+					 err);
 	return is_for_reads ? check_has_joined(state, err) : check_can_serve(state, err);
 }
 

@@ -66,6 +66,7 @@ struct serve {
 	struct ary_cluster *cluster;
 	enum ary_exit close_code;   /* the result of closing the store */
 	bool has_joined;	    /* this node has joined its cluster, or has none */
+	bool is_member;		    /* at its start, this node belonged to a cluster */
 	bool was_open;		    /* this process has served before, and now restarts */
 	_Atomic bool must_restart;  /* restart in this process, to reopen or recopy the store */
 	_Atomic bool must_back_off; /* pause before the restart: a resource ran out */
@@ -228,14 +229,21 @@ static enum ary_status join_cluster(struct serve *serve, struct ary_store_option
 	return status;
 }
 
-/* Backoff during a restart: if ERR is transient or LOCKED, logs it unless *LOGGED, and waits as
+/* A restart waits for whatever may pass. At its first start, a member waits for disk space. */
+static bool is_worth_waiting(const struct serve *serve, const struct ary_error *err)
+{
+	return serve->was_open ? err->status == ARY_LOCKED || ary_error_is_transient(err)
+			       : serve->is_member && ary_error_lacks_space(err);
+}
+
+/* Backoff: if ERR is worth waiting for, logs it unless *LOGGED, and waits as
  * long as the attempt took, within limits. Returns whether to retry; false after a signal. */
 static bool back_off(struct serve *serve, const struct ary_error *err, uint64_t begun_ms,
 		     bool *logged)
 {
 	uint64_t took_ms = ary_command_now_ms() - begun_ms;
 
-	if (!serve->was_open || (err->status != ARY_LOCKED && !ary_error_is_transient(err)))
+	if (!is_worth_waiting(serve, err))
 		return false;
 	return pause_for(serve, ARY_DIAG_WARN, err,
 			 ary_min_u64(ary_max_u64(took_ms, BACKOFF_MS), BACKOFF_MS_MAX), logged);
@@ -336,8 +344,7 @@ static enum ary_exit stop_opening(struct serve *serve)
 	ary_thread_join(&serve->opener);
 	/* No store to close: the opener thread still waited for the lock, peers or resources. */
 	if (serve->opened == ARY_LOCKED || serve->opened == ARY_CANCELLED ||
-	    (serve->opened != ARY_OK && serve->was_open &&
-	     ary_error_is_transient(&serve->open_error)))
+	    (serve->opened != ARY_OK && is_worth_waiting(serve, &serve->open_error)))
 		return log_stopped(serve, true);
 	if (serve->opened != ARY_OK)
 		return fail("open_failed", &serve->open_error);
@@ -450,7 +457,7 @@ static enum ary_status start_cluster(struct serve *serve, struct ary_error *err)
 	options->env = ary_env_posix();
 	options->version = PACKAGE_VERSION;
 	options->flight_bytes = ary_api_flight_bytes(serve->api);
-	options->must_copy = request_restart;
+	options->must_reopen = request_restart;
 	options->damaged = on_damage;
 	options->failed = on_failure;
 	options->context = serve;
@@ -464,9 +471,13 @@ static enum ary_status start_cluster(struct serve *serve, struct ary_error *err)
 	} while (status != ARY_OK &&
 		 (back_off(serve, err, begun_ms, &logged) ||
 		  (err->os_errno == EADDRINUSE && wait_for_release(serve, err, &logged))));
-	if (status == ARY_OK)
-		ary_api_set_cluster(serve->api, serve->cluster);
-	return status;
+	if (status != ARY_OK)
+		return status;
+	struct ary_cluster_state state;
+	ary_cluster_describe(serve->cluster, &state);
+	serve->is_member = !state.is_forming;
+	ary_api_set_cluster(serve->api, serve->cluster);
+	return ARY_OK;
 }
 
 static enum ary_exit run_server(struct serve *serve)

@@ -30,7 +30,8 @@ static uint64_t forget_ms(const struct raft *raft, const struct ary_leader_timeo
 	/* With `defers`, this voter delays its own candidacy, so libraft would keep the silent
 	 * leader and reject other nodes' vote requests. Forget the leader after one election
 	 * timeout: no other node requests a vote earlier. */
-	return timeout->defers ? timeout->heard_ms + raft->election_timeout : UINT64_MAX;
+	return timeout->defers || timeout->is_passive ? timeout->heard_ms + raft->election_timeout
+						      : UINT64_MAX;
 }
 
 uint64_t ary_leader_timeout_due_ms(const struct raft *raft,
@@ -38,6 +39,8 @@ uint64_t ary_leader_timeout_due_ms(const struct raft *raft,
 {
 	uint64_t due_ms = raft_timeout(raft);
 
+	if (timeout->is_passive)
+		return forget_ms(raft, timeout);
 	if (timeout->defers && raft->state != RAFT_LEADER)
 		due_ms += (uint64_t)ARY_DEFERRED_ELECTIONS * raft->election_timeout;
 	return ary_min_u64(due_ms, forget_ms(raft, timeout));

@@ -14,6 +14,7 @@ struct raft;
 struct ary_leader_timeout {
 	uint64_t heard_ms; /* when the leader's last message came */
 	bool defers;	   /* this node lets the other nodes stand for election first */
+	bool is_passive;   /* this node does not stand for election at all */
 };
 
 /* Returns when the next timeout is due: libraft's, or that of ary_leader_timeout_check. */
@@ -21,7 +22,7 @@ uint64_t ary_leader_timeout_due_ms(const struct raft *raft,
 				   const struct ary_leader_timeout *timeout);
 
 /* Forgets a leader that has been silent for too long at NOW_MS. Only affects a node that would not
- * become a candidate in time: a non-voter, or a node with `defers` set. */
+ * become a candidate in time: a non-voter, a passive node, or a node with `defers` set. */
 void ary_leader_timeout_check(struct raft *raft, const struct ary_leader_timeout *timeout,
 			      uint64_t now_ms);
 

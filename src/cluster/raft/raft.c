@@ -62,6 +62,8 @@ static void translate_result(const struct ary_raft *raft, struct ary_raft_messag
 	 * up to which the logs are known to match. */
 	else if (result->rejected > 0 && received->seq <= raft->last)
 		result->seq = ary_min_u64(result->seq, raft->committed);
+	if (result->rejected == 0 && ary_raft_is_passive(raft))
+		result->seq = ary_min_u64(result->seq, raft->committed);
 }
 
 /* Sends the messages of UPDATE. RECEIVED is the message that caused them, or NULL. */
@@ -127,11 +129,12 @@ static enum ary_status store_entries(struct ary_raft *raft, const struct ary_raf
 		if (ary_raft_message_is_jump(step->received))
 			ary_indexes_add(&raft->indexes, first - 1,
 					step->received->seq + step->received->count);
-		if (step->received->members != NULL)
+		if (status == ARY_OK && step->received->members != NULL)
 			note_change(raft, first, step->received->members);
 	} else if (step->change != NULL) {
 		status = driver->put_members(driver->context, step->change, first, err);
-		note_change(raft, first, step->change);
+		if (status == ARY_OK)
+			note_change(raft, first, step->change);
 	} else if (!step->is_group) {
 		/* A new leader begins its term with a no-op entry. */
 		raft->leader_term = raft_current_term(&raft->lib);
@@ -139,8 +142,29 @@ static enum ary_status store_entries(struct ary_raft *raft, const struct ary_raf
 		status = driver->begin_term(driver->context, raft->leader_term, first, err);
 	}
 	raft->last = seq_of(raft, update->entries.index + update->entries.n - 1);
-	raft_free(update->entries.batch[0].batch);
 	return status;
+}
+
+/* Stores the term and the vote, which must be durable before any message of that term is sent. A
+ * passive node cannot know whether they are, so it stores them for each request for its vote. If it
+ * has no space, it leaves that request unanswered. */
+static enum ary_status store_vote(struct ary_raft *raft, const struct ary_raft_message *received,
+				  struct raft_update *update, struct ary_error *err)
+{
+	const struct ary_raft_driver *driver = raft->driver;
+	bool is_promise = ary_raft_is_passive(raft) && received != NULL &&
+			  received->kind == ARY_RAFT_REQUEST_VOTE && !received->is_pre_vote;
+
+	if (!is_promise &&
+	    (update->flags & ((RAFT_UPDATE_CURRENT_TERM) | (RAFT_UPDATE_VOTED_FOR))) == 0)
+		return ARY_OK;
+	enum ary_status status = driver->store_vote(driver->context, raft_current_term(&raft->lib),
+						    raft_voted_for(&raft->lib), err);
+	if (status != ARY_NO_SPACE || !ary_raft_is_passive(raft))
+		return status;
+	if (is_promise)
+		update->messages.n = 0;
+	return ARY_OK;
 }
 
 /* Passes the event in STEP to libraft, then stores and sends whatever libraft asks for. Sets
@@ -150,7 +174,6 @@ static enum ary_status do_step(struct ary_raft *raft, struct ary_raft_step *step
 {
 	const struct ary_raft_driver *driver = raft->driver;
 	struct raft_update update = {.flags = 0};
-	enum ary_status status = ARY_OK;
 
 	step->event.time = raft->now_ms;
 	int code = ary_standby_vote_step(&raft->lib, &step->event, &update);
@@ -161,12 +184,12 @@ static enum ary_status do_step(struct ary_raft *raft, struct ary_raft_step *step
 				"libraft has failed: %s", raft_strerror(code));
 	if (step->log != NULL)
 		ary_trail_fill(&raft->lib.trail, step->log, &raft->indexes, raft->trail_max);
-	/* The term and the vote must be durable before any message of that term is sent. */
-	if ((update.flags & ((RAFT_UPDATE_CURRENT_TERM) | (RAFT_UPDATE_VOTED_FOR))) != 0)
-		status = driver->store_vote(driver->context, raft_current_term(&raft->lib),
-					    raft_voted_for(&raft->lib), err);
-	if (status == ARY_OK && (update.flags & (RAFT_UPDATE_ENTRIES)) != 0)
-		status = store_entries(raft, step, &update, synced_out, err);
+	enum ary_status status = store_vote(raft, step->received, &update, err);
+	if ((update.flags & (RAFT_UPDATE_ENTRIES)) != 0) {
+		if (status == ARY_OK)
+			status = store_entries(raft, step, &update, synced_out, err);
+		raft_free(update.entries.batch[0].batch);
+	}
 	/* A leader sends entries before it syncs them, so that all nodes sync in parallel. A
 	 * follower acknowledges them only after its own sync. */
 	if (status == ARY_OK && (update.flags & (RAFT_UPDATE_MESSAGES)) != 0)
@@ -282,6 +305,8 @@ static struct ary_raft_message adapt(const struct ary_raft *raft,
 	if (message->seq < seq_of(raft, trail->offset)) {
 		out.seq = seq_of(raft, trail->offset);
 		out.seq_term = trail->snapshot.term;
+	}
+	if (out.seq != message->seq || ary_raft_is_passive(raft)) {
 		out.count = 0;
 		out.members = NULL;
 	}
@@ -317,7 +342,8 @@ static enum ary_status receive(struct ary_raft *raft, const struct ary_raft_mess
 				     .server_id = message->peer_id};
 	struct ary_raft_step step = {.event = {.type = RAFT_RECEIVE}, .received = message};
 
-	if (message->peer_id == raft->id || message->kind == ARY_RAFT_INSTALL_SNAPSHOT)
+	if (message->peer_id == raft->id || message->kind == ARY_RAFT_INSTALL_SNAPSHOT ||
+	    (message->kind == ARY_RAFT_TIMEOUT_NOW && ary_raft_is_passive(raft)))
 		return ARY_OK;
 	/* Only a candidate takes vote results: libraft reads its candidate fields in any state, so
 	 * a late result could raise a follower's term, and depose a healthy leader. */
@@ -484,6 +510,11 @@ void ary_raft_set_election_ms(struct ary_raft *raft, uint64_t election_ms)
 	/* Each call of libraft draws a new random timeout, which favours the short ones. */
 	if (raft->lib.election_timeout != election_ms)
 		raft_set_election_timeout(&raft->lib, (unsigned)election_ms);
+}
+
+bool ary_raft_is_passive(const struct ary_raft *raft)
+{
+	return raft->timeout.is_passive;
 }
 
 void ary_raft_defer_election(struct ary_raft *raft, bool defers)

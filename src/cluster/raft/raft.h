@@ -17,7 +17,8 @@
  * be read one by one.
  *
  * Invariants:
- * - The term and the vote are durable before any message of that term is sent.
+ * - The term and the vote are durable before any message of that term is sent. The exception is a
+ *   passive node's message that promises nothing.
  * - A follower acknowledges entries only after it has synced them.
  * - A leader begins its term with a no-op entry, the Term record.
  * - A leader appends a new group or configuration only when its whole log is committed.
@@ -156,7 +157,7 @@ static inline bool ary_raft_message_replicates(const struct ary_raft_message *me
 	"this node has committed other entries than the leader; was a disk rolled back?"
 
 /* The callbacks through which Raft stores and sends. Each gets `context`. If a callback fails, the
- * Raft instance is broken, and must not be used any more. */
+ * Raft instance is broken, and must be stopped or made passive. */
 struct ary_raft_driver {
 	void *context;
 	/* Durably stores the current TERM, and VOTE, the member voted for in it (0: none yet). */
@@ -192,6 +193,7 @@ struct ary_raft_options {
 	/* The most committed entries that libraft remembers (trail.h). Beyond that it forgets the
 	 * older half, as by ary_raft_trim. 0: 2^31. Only tests set it. */
 	uint64_t trail_max;
+	bool is_passive; /* start as a passive node */
 };
 
 /* Starts Raft from the persistent state: TERM, the VOTE in it, and LOG. Fails with CORRUPT or
@@ -250,6 +252,23 @@ enum ary_group_state ary_raft_group_state(const struct ary_raft *raft);
  * committed, its entries stay in the log as uncommitted entries. A later tick applies them if they
  * get committed. */
 void ary_raft_close_group(struct ary_raft *raft);
+
+/* ---- Passive nodes ----
+ * A node that lacks disk space stays in the cluster as a *passive* follower. It takes no entries,
+ * and does not stand for election. It acknowledges only committed entries, so neither its term nor
+ * the end of its log need be durable. It grants a vote if `store_vote` succeeds, and goes on
+ * without if that fails with NO_SPACE. */
+
+/* Restarts RAFT, which may be broken, as a passive node with LOG. Ignores `next` of LOG. An open
+ * group is lost. After a failure, RAFT is broken. */
+ARY_MUST_CHECK enum ary_status ary_raft_become_passive(struct ary_raft *raft,
+						       const struct ary_replicated_log *log,
+						       struct ary_error *err);
+
+/* Syncs the log, and stores the vote. RAFT stays passive if that fails. */
+ARY_MUST_CHECK enum ary_status ary_raft_become_active(struct ary_raft *raft, struct ary_error *err);
+
+bool ary_raft_is_passive(const struct ary_raft *raft);
 
 /* ---- Members ---- */
 

@@ -20,6 +20,7 @@ struct ary_raft {
 	struct ary_members committed_members;
 	uint64_t change_seq; /* seq of the uncommitted entry that set `members`; 0: none */
 	uint64_t id;
+	uint32_t seed;
 	uint64_t now_ms;
 	uint64_t trail_max;   /* see struct ary_raft_options */
 	uint64_t last;	      /* the seq of the last entry in the log */

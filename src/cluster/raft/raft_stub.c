@@ -31,6 +31,28 @@ static _Noreturn void refuse(void)
 	ary_check_failed("a program with libraft", __FILE__, __LINE__);
 }
 
+enum ary_status ary_raft_become_passive(struct ary_raft *raft, const struct ary_replicated_log *log,
+					struct ary_error *err)
+{
+	(void)raft;
+	(void)log;
+	(void)err;
+	refuse();
+}
+
+enum ary_status ary_raft_become_active(struct ary_raft *raft, struct ary_error *err)
+{
+	(void)raft;
+	(void)err;
+	refuse();
+}
+
+bool ary_raft_is_passive(const struct ary_raft *raft)
+{
+	(void)raft;
+	refuse();
+}
+
 uint64_t ary_raft_due_ms(const struct ary_raft *raft)
 {
 	(void)raft;

@@ -74,7 +74,7 @@ struct ary_replicator {
 	void (*start)(void *context, struct ary_store *store);
 	/* Processes messages and timers. Returns the milliseconds until it must be called again;
 	 * ary_replicator_wake causes an earlier call. If the store has become read-only, this node
-	 * can no longer participate in the cluster. */
+	 * can store no entries until it has reopened the store. */
 	uint64_t (*run)(void *context);
 	/* Whether this node may write a group now. If so, every record in the log is committed and
 	 * applied to the index. */

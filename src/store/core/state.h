@@ -234,6 +234,7 @@ struct ary_store {
 	bool opened_read_only; /* opened without write access: no file is changed */
 	uint64_t recovered_records;
 	uint64_t recovered_torn_bytes;
+	uint64_t recovered_unsynced_bytes; /* that the repair of the log's end must rewrite */
 	uint64_t recovered_uncommitted;
 	uint64_t recovery_ms;
 	/* When the store was opened, its log ended with the Mark of a clean shutdown. */

@@ -88,7 +88,8 @@ enum ary_status ary_small_file_swap(struct ary_dir *root, const char *name,
 				    char line[ARY_SMALL_FILE_BYTES_MAX], int printed,
 				    struct ary_error *err)
 {
-	const struct ary_bytes whole = {(uint8_t *)line, (size_t)printed + ARY_RECORD_TRAILER_BYTES};
+	const struct ary_bytes whole = {(uint8_t *)line,
+					(size_t)printed + ARY_RECORD_TRAILER_BYTES};
 	char spare[ARY_FILENAME_BYTES];
 	struct ary_file *file;
 

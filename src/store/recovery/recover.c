@@ -499,6 +499,8 @@ static enum ary_status recover(struct recovery *recovery, struct ary_error *err)
 	/* replay() has checked the log against WATERMARK. Only now may the log be truncated, so
 	 * that WATERMARK never claims that truncated bytes are durable. */
 	ary_watermark_file_start(store, &reader->watermark);
+	store->recovered_unsynced_bytes =
+		ary_less_u64(recovery->report.end, recovery->report.durable_bytes);
 	if (!store->opened_read_only)
 		status = remove_files(recovery, err);
 	if (status == ARY_OK && !store->opened_read_only)

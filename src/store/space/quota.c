@@ -239,6 +239,14 @@ void ary_space_probe_for_merges(struct ary_store *store)
 	ary_space_probe_for(store, store->space->largest_bytes + ary_space_reserve_bytes(store));
 }
 
+bool ary_space_try(struct ary_store *store, uint64_t bytes)
+{
+	(void)ary_space_release_ballast(store);
+	bool fits = open_ballast(store, NULL) == ARY_OK && fill(store, bytes, NULL) == ARY_OK;
+	(void)ary_space_release_ballast(store);
+	return fits;
+}
+
 void ary_space_note_freed(struct ary_store *store, uint64_t history_bytes)
 {
 	struct ary_space_quota *quota = &store->space->quota;

@@ -42,4 +42,7 @@ void ary_space_note_failure(struct ary_store *store, uint64_t bytes, uint64_t re
 void ary_space_probe_for(struct ary_store *store, uint64_t wanted_bytes);
 void ary_space_probe_for_merges(struct ary_store *store);
 
+/* Whether BYTES can be written and synced now, as a trial shows. Releases the ballast. */
+bool ary_space_try(struct ary_store *store, uint64_t bytes);
+
 #endif

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
 # Promise: a node whose disk fails exits, so that it can be restarted, and its peers keep serving. A
-# node that cannot store its vote waits for disk space.
+# node that lacks space for a sync, a vote or the repair of its log stays in the cluster, and
+# reopens its store at most once.
 # strace makes the calls fail. Skipped (77) where processes cannot be traced.
 # Tier: tsan
 # shellcheck source=tests/lib/shell.sh
@@ -83,42 +84,52 @@ start_node "$failing"
 check "the former leader catches up after a restart" wait_for has_value "$failing" two 4
 
 # A disk says only in a sync that it is full.
-waits_again() {
-	[ "$(count 'event=waiting.*No space left' "$work/log$failing")" -gt "$waits" ]
+logged() {
+	count "event=$1" "$work/log$failing"
 }
-# lack_space ROLE: $failing is the node with that role, which waits for space now.
+has_logged() {
+	[ "$(logged "$1")" -gt "$2" ]
+}
+is_reported_full() {
+	"$aryavarth" cluster --check --server "$other_url" 2>&1 |
+		grep -q "the disk of $host:707$failing is full"
+}
+# lack_space ROLE: $failing is the node with that role, which is passive now.
 lack_space() {
+	await_health
 	find_roles
 	eval "failing=\$$1"
-	waits=$(count 'event=waiting.*No space left' "$work/log$failing")
+	starts=$(logged starting)
+	before=$(logged node_passive)
 	inject "$failing" -e trace=fdatasync,fsync -e inject=fdatasync,fsync:error=ENOSPC
 	put "$leader" two 5 || :
-	check "the $1 waits for space" wait_for waits_again
+	check "the $1 becomes passive" wait_for has_logged node_passive "$before"
 }
 for role in follower leader; do
 	lack_space "$role"
 	check "writes go on" wait_for put "$other" two "$role"
+	check "the $role reports its full disk" wait_for is_reported_full
 	end_injection
 	check "the $role catches up when it has space" wait_for has_value "$failing" two "$role"
+	check "the $role has reopened its store once" [ "$(logged starting)" -eq $((starts + 1)) ]
 done
-lack_space follower
-stop TERM "$failing"
-start_node "$failing"
 
-# A signal arrives while the node reopens its store. The exit status reports the failed close.
-find_roles
-failing=$follower
-stop TERM "$failing"
-start_node "$failing" --shutdown-delay-ms 3000
-check "the restarted node accepts a write" wait_for put "$failing" two 8
-inject "$failing" -e trace=fdatasync,fsync -e inject=fdatasync,fsync:error=ENOSPC
-{ put "$leader" two 5 || :; } &
-stops() {
-	curl -s "$(url_of "$failing")/readyz" | grep -q 'the server is stopping'
-}
-check "the failing node begins to stop" wait_for stops
+# The exit status reports the failed sync. At the next start, the log cannot be repaired.
+lack_space follower
 stop TERM "$failing" 3
-start_node "$failing"
+cat >"$work/no_space" <<-END
+	#!/bin/sh
+	exec strace -D -f -qq -o /dev/null -e trace=fdatasync -e inject=fdatasync:error=ENOSPC \
+		"$aryavarth" "\$@"
+END
+chmod +x "$work/no_space"
+start_through no_space "$failing"
+check "the node starts, and follows the leader" wait_for has_logged 'leader ' 0
+check "writes go on" wait_for put "$other" two 8
+check "the started node reports its full disk" wait_for is_reported_full
+kill -KILL "$(sed -n 's/^TracerPid:\s*//p' "/proc/$(pid_of "$failing")/status")"
+check "the started node catches up when it has space" wait_for has_value "$failing" two 8
+check "the started node has reopened its store once" [ "$(logged starting)" -eq 2 ]
 
 # The node reopens its store while its token file is being replaced.
 find_roles
@@ -131,11 +142,12 @@ check "the node serves with a token file" wait_for has_value "$failing" two 6
 echo 'half of a li' >"$work/tokens"
 inject "$failing" -e trace=fdatasync -e inject=fdatasync:error=ENOSPC
 put "$leader" two 7 || :
+check "the node with a token file becomes passive" wait_for has_logged node_passive 0
+end_injection
 check "the node waits for a valid token file" \
 	wait_for grep -q 'event=waiting.*--tokens' "$work/log$failing"
 check "the waiting node is live" ask 200 "http://$host:7270/livez"
 check "the waiting node is not ready" ask 503 "http://$host:7270/readyz"
-end_injection
 echo 'anyone admin -' >"$work/tokens"
 check "the node resumes with a valid token file" wait_for has_value "$failing" two 7
 check "the probe port reports ready" wait_for ask 200 "http://$host:7270/readyz"
@@ -145,10 +157,12 @@ find_roles
 inject "$follower" -P TERM.tmp -e trace=openat -e inject=openat:error=ENOSPC
 stop KILL "$leader"
 check "the node says why it cannot vote" \
-	wait_for grep -q 'event=cluster_failed.*No space left' "$work/log$follower"
+	wait_for grep -q 'event=node_passive.*TERM.*No space left' "$work/log$follower"
 end_injection
 check "a leader is elected once the vote can be stored" \
 	wait_for grep -q 'event=leader .*this=' "$work/log$other"
 check "writes go on" wait_for put "$other" two 5
 check "the follower has the write" wait_for has_value "$follower" two 5
+check "no node has left the cluster for lack of space" \
+	[ "$(cat "$work"/log? | count 'event=cluster_failed.*No space left')" -eq 0 ]
 finish

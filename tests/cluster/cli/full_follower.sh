@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
 # Promise: a follower with a full disk cannot confirm the result of a write that changes nothing.
-# It answers 503, and never repeats the write. Such a write does not keep the node from reopening
-# or stopping.
+# It answers 503, and never repeats the write. The node still votes, starts, and catches up when it
+# has space, all without reopening its store.
 # Skipped (77) where nothing can be mounted.
 # Tier: tsan_soak
 
@@ -15,7 +15,7 @@
 # shellcheck disable=SC2154 # set by shell.sh and cluster.sh
 
 mount_stores 16m
-# The full node fails at an election, so none may happen by chance.
+# An election ends forwarded writes, so none may happen by chance.
 start_all --peer-election-ms 3000
 find_roles
 
@@ -70,15 +70,31 @@ check "another delete is forwarded" wait_for has_forwarded $((count + 1))
 check "the leader has handled the delete" ask_retrying 204 -X PUT -d 1 "$follow_url/keys/busy"
 fill_disk "$work/store$follower/filler"
 transfer_leadership "$other" "$lead_url"
-check "the follower cannot store the term" \
-	wait_for grep -q event=cluster_failed "$work/log$follower"
-check "the follower logs that it needs no restart" \
-	has "log$follower" 'event=read_only.*reopens the store by itself'
+check "the full follower knows the new leader" \
+	wait_for grep -q "event=leader address=$host:707$other" "$work/log$follower"
+term=$(sed -n 's/.*event=leader .* term=\([0-9]*\).*/\1/p' "$work/log$follower" | tail -n 1)
+check "the full follower has stored the term" has "store$follower/TERM" "\"term\":$term,"
 wait "$deleter"
 check "the pending delete is refused" has pending '"status":503'
+# stays_up: the follower has opened its store once since its start.
+stays_up() {
+	[ "$(count -e event=starting -e event=cluster_failed "$work/log$follower")" -eq 1 ]
+}
+check "the follower has stayed in the cluster" stays_up
+
+# Without its spare file, the node cannot store a term.
+stop KILL "$follower"
+rm "$work/store$follower/TERM.tmp"
+fill_disk "$work/store$follower/filler"
+start_node "$follower" --peer-election-ms 3000
+check "the follower starts on a full disk" wait_for is_full
+transfer_leadership "$leader" "$other_url"
+check "the follower becomes passive" wait_for grep -q event=node_passive "$work/log$follower"
+check "the passive follower knows the new leader" \
+	wait_for grep -q "event=leader address=$host:707$leader" "$work/log$follower"
 rm "$work/store$follower/filler"
-wait_for has_value "$follower" absent kept ||
-	{ fail "the follower does not reopen its store"; finish; }
+check "the follower catches up" wait_for has_value "$follower" absent kept
+check "the passive follower has stayed in the cluster" stays_up
 
 unmount_stores
 finish

@@ -10,6 +10,8 @@ static enum ary_status store_vote(void *context, uint64_t term, uint64_t vote,
 
 	(void)vote;
 	(void)err;
+	if (node->refuses_votes)
+		return ARY_NO_SPACE;
 	node->term = term;
 	return ARY_OK;
 }
@@ -32,6 +34,8 @@ static enum ary_status take(void *context, const struct ary_raft_message *messag
 
 	(void)err;
 	assert_int_equal(first, node->last + 1);
+	if (node->refuses_entries)
+		return ARY_NO_SPACE;
 	node->last = message->seq + message->count;
 	return ARY_OK;
 }
@@ -42,6 +46,8 @@ static enum ary_status begin_term(void *context, uint64_t term, uint64_t seq, st
 
 	(void)err;
 	assert_int_equal(term, node->term);
+	if (node->refuses_entries)
+		return ARY_NO_SPACE;
 	node->last = seq;
 	return ARY_OK;
 }
@@ -53,6 +59,8 @@ static enum ary_status put_members(void *context, const struct ary_members *memb
 
 	(void)members;
 	(void)err;
+	if (node->refuses_entries)
+		return ARY_NO_SPACE;
 	node->last = seq;
 	return ARY_OK;
 }

@@ -14,6 +14,8 @@ struct stub_node {
 	uint64_t trail_max;		   /* set by the test: see struct ary_raft_options */
 	const struct ary_members *members; /* set by the test; NULL: three voters */
 	bool may_truncate;		   /* set by the test; false: a truncation fails the test */
+	bool refuses_votes;		   /* set by the test: `store_vote` fails with NO_SPACE */
+	bool refuses_entries;		   /* set by the test: so do all appends */
 	uint64_t term;
 	uint64_t last;
 	uint64_t committed;

@@ -70,7 +70,7 @@ struct sim_dir_change {
 	int inode;
 	char name[SIM_NAME_BYTES];
 	char to[SIM_NAME_BYTES]; /* the new name, for SIM_RENAME and SIM_EXCHANGE */
-	int other_inode; /* for SIM_EXCHANGE: the file that gets `name` */
+	int other_inode;	 /* for SIM_EXCHANGE: the file that gets `name` */
 };
 
 struct sim_disk {
