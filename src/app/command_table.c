@@ -233,8 +233,7 @@ static const struct ary_command commands[] = {
 	  .usage = "FILE... [--prefix PREFIX] [--format FORMAT]\n"
 		   "FOLDER [--prefix PREFIX]\n",
 	  .help = "load .env, CSV or JSON files, a folder, or an export",
-	  .more = "Also reads change lines: exports, backups, and segments in the order of ls "
-	    "-v.\n"
+	  .more = "Also reads change lines: exports, backups, and segments.\n"
 	    "Checks all files first, and applies nothing if one is malformed. FILE - is "
 	    "standard input; give it a --format, unless it has change lines, which are applied "
 	    "as they arrive.\n"

@@ -117,7 +117,8 @@ static const struct ary_help_topic topics[] = {
 	    "its checksum: jq -c 'del(.seq, .crc) | .key = \"old/\" + .key'\n"
 	  "An older value never replaces a newer one of the same store: a line that is out of "
 	    "order is refused. You may name a backup twice.\n"
-	  "Name the oldest file first: aryavarth import $(ls -v backup-*.jsonl)\n"
+	  "Name the oldest backup first: aryavarth import $(ls -v backup-*.jsonl)\n"
+	  "The segments of one folder, as in DIR/logs/*.log, are sorted by their numbers.\n"
 	  "A Reset inside a backup means that the change feed began again there. It is refused "
 	    "if it would delete keys that the backup never had. Restore to an empty server "
 	    "then, or import only the lines from the Reset on.\n" },

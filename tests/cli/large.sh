@@ -129,8 +129,7 @@ expect 3 import --dir lacking lacking
 assert_stderr 'nothing was applied'
 check "no store was made" [ ! -e lacking/logs ]
 # The logs themselves are such lines, too.
-mapfile -t segments < <(printf '%s\n' data/logs/*.log | sort -V)
-expect 0 import --dir logs "${segments[@]}"
+expect 0 import --dir logs data/logs/*.log
 is_stored large value --dir logs
 
 # So are those of a store of which a compaction has dropped the parts of what was replaced: what a
@@ -171,8 +170,7 @@ expect 0 compact --dir rotated --merge-bytes-max 8MiB
 check "a compaction has left the last part" grep -q "$upload"12 rotated/logs/1.log
 check "the compaction has dropped the first part" \
 	[ "$(cat rotated/logs/*.log | count "${upload}0,")" = 0 ]
-# shellcheck disable=SC2046 # names without spaces
-expect 0 import --dir compacted $(ls -v rotated/logs/*.log)
+expect 0 import --dir compacted rotated/logs/*.log
 expect 0 get big --dir compacted
 assert_stdout small
 

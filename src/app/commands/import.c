@@ -3,7 +3,6 @@
  * Only change lines from a pipe, which may never end, are applied as they arrive. */
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "app/client/local.h"
 #include "app/command.h"
@@ -11,64 +10,8 @@
 #include "app/import/import.h"
 #include "app/options/console.h"
 #include "app/shards/fan_out.h"
-#include "log/filename.h"
 
 enum { READ_BYTES = 64 * 1024 };
-
-static const char *name_of(const char *path)
-{
-	const char *slash = strrchr(path, '/');
-
-	return slash != NULL ? slash + 1 : path;
-}
-
-/* Whether PATH is named like a segment. If so, sets *OUT to the segment's number. */
-static bool is_segment(const char *path, uint64_t *out)
-{
-	return ary_filename_parse(name_of(path), out) == ARY_FILENAME_SEGMENT;
-}
-
-static const char *without_dot(const char *path)
-{
-	while (path[0] == '.' && path[1] == '/')
-		path += 2;
-	return path;
-}
-
-/* Whether both paths seem to be in the same folder. */
-static bool are_in_same_folder(const char *path, const char *other)
-{
-	path = without_dot(path);
-	other = without_dot(other);
-
-	size_t folder_size = (size_t)(name_of(path) - path);
-	return (size_t)(name_of(other) - other) == folder_size &&
-	       memcmp(path, other, folder_size) == 0;
-}
-
-/* Refuses segments in the wrong order. A shell expands *.log to 10.log 2.log, and old values would
- * silently replace newer ones. */
-static enum ary_exit check_order(const struct ary_config *config)
-{
-	const char *last = NULL;
-	uint64_t last_segment = 0;
-	uint64_t segment;
-
-	for (size_t i = 0; i < config->argument_count; i++) {
-		const char *path = config->arguments[i];
-
-		if (!is_segment(path, &segment))
-			continue;
-		if (last != NULL && segment < last_segment && are_in_same_folder(path, last))
-			return ary_complain(ARY_EXIT_USAGE,
-					    "%s is older than %s, and must come before it: give "
-					    "segments in the order of their numbers, as ls -v does",
-					    path, last);
-		last = path;
-		last_segment = segment;
-	}
-	return ARY_EXIT_OK;
-}
 
 static enum ary_exit import(const struct ary_import_source *inputs,
 			    struct ary_importer_report *report)
@@ -201,10 +144,8 @@ enum ary_exit ary_cmd_import(const struct ary_config *config)
 {
 	struct ary_import_files files;
 	struct ary_error err;
-	enum ary_exit code = check_order(config);
+	enum ary_exit code;
 
-	if (code != ARY_EXIT_OK)
-		return code;
 	if (config->is_set[ARY_OPTION_import_format] &&
 	    ary_detect_named(config->import_format) == NULL)
 		return ary_complain(ARY_EXIT_USAGE, "--format must be " ARY_DETECT_FORMAT_NAMES

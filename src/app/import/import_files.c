@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 #include "app/import/import_files.h"
 
+#include <string.h>
+
 #include "app/options/console.h"
 #include "base/alloc.h"
 #include "env/input.h"
+#include "log/filename.h"
 
 enum { HEAD_BYTES = 1024 * 1024, READ_BYTES = 64 * 1024 };
 
@@ -50,6 +53,56 @@ static enum ary_status copy(struct ary_import_file *file, struct ary_error *err)
 	return status;
 }
 
+static const char *name_of(const char *path)
+{
+	const char *slash = strrchr(path, '/');
+
+	return slash != NULL ? slash + 1 : path;
+}
+
+/* Whether PATH is named like a segment. If so, sets *OUT to the segment's number. */
+static bool is_segment(const char *path, uint64_t *out)
+{
+	return ary_filename_parse(name_of(path), out) == ARY_FILENAME_SEGMENT;
+}
+
+static const char *without_dot(const char *path)
+{
+	while (path[0] == '.' && path[1] == '/')
+		path += 2;
+	return path;
+}
+
+/* Whether both paths seem to be in the same folder. */
+static bool are_in_same_folder(const char *path, const char *other)
+{
+	path = without_dot(path);
+	other = without_dot(other);
+
+	size_t folder_size = (size_t)(name_of(path) - path);
+	return (size_t)(name_of(other) - other) == folder_size &&
+	       memcmp(path, other, folder_size) == 0;
+}
+
+/* One step of an insertion sort: appends PATH to the COUNT FILES. A segment then moves before the
+ * newer segments of its folder, but not past a segment of another folder. A shell expands *.log to
+ * 10.log 2.log, and old values would replace newer ones. */
+static void insert_path(struct ary_import_file *files, size_t count, const char *path)
+{
+	struct ary_import_file *slot = &files[count];
+	uint64_t segment, other;
+
+	for (size_t i = is_segment(path, &segment) ? count : 0; i-- > 0;) {
+		if (!is_segment(files[i].path, &other))
+			continue;
+		if (other <= segment || !are_in_same_folder(path, files[i].path))
+			break;
+		slot->path = files[i].path;
+		slot = &files[i];
+	}
+	slot->path = path;
+}
+
 enum ary_status ary_import_files_open(const struct ary_config *config, struct ary_import_files *out,
 				      struct ary_error *err)
 {
@@ -64,10 +117,11 @@ enum ary_status ary_import_files_open(const struct ary_config *config, struct ar
 		.now_ms = ary_wall_ms(ary_env_posix()),
 		.omissions.names_all = config->import_dry_run,
 	};
+	for (size_t i = 0; i < out->count; i++)
+		insert_path(out->all, i, config->arguments[i]);
 	for (size_t i = 0; i < out->count && status == ARY_OK; i++) {
 		struct ary_import_file *file = &out->all[i];
 
-		file->path = config->arguments[i];
 		file->is_repeatable = ary_input_repeatable(file->path, &file->size);
 		file->is_stream = !file->is_repeatable && !needs_two_passes(config);
 		if (!file->is_repeatable && (!file->is_stream || config->import_dry_run))

@@ -45,8 +45,9 @@ struct ary_import_files {
 /* Whether an option of CONFIG changes the imported keys, or makes their writes conditional. */
 bool ary_import_files_are_rewritten(const struct ary_config *config);
 
-/* Fills OUT with the arguments of CONFIG, without formats. Copies the pipes if an option needs two
- * passes. Release OUT whatever the result. IO, NO_SPACE, NO_MEMORY, NOT_FOUND. */
+/* Fills OUT with the arguments of CONFIG, without formats. Sorts each run of segments of one folder
+ * by number; other files keep their places. Copies the pipes if an option needs two passes. Release
+ * OUT whatever the result. IO, NO_SPACE, NO_MEMORY, NOT_FOUND. */
 ARY_MUST_CHECK enum ary_status ary_import_files_open(const struct ary_config *config,
 						     struct ary_import_files *out,
 						     struct ary_error *err);

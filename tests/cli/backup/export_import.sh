@@ -79,7 +79,7 @@ import_parts 0 1ff8d90276df0b978e8a657d1c4b0368a99eb880b9c559eb466177821d520216
 expect 0 get --dir parts p
 assert_stdout 'johnjo'
 
-# A directory of such logs, given in the order of their numbers; a Get is in one of them.
+# A directory of such logs, in the order of a shell: 10.log before 2.log. A Get is in one of them.
 mkdir -p seed/logs
 for n in 0 1 2 3 4 5 6 7 8 9 10 11; do
 	echo "{\"Set\":{\"key\":\"last\",\"value\":\"$n\"}}"
@@ -88,19 +88,19 @@ for n in 0 1 2 3 4 5 6 7 8 9 10 11; do
 	echo "{\"Get\":{\"key\":\"last\"}}"
 	echo "{\"cmd\":\"rm\",\"key\":\"never there\"}"
 done | awk '/"last","value"/ { n++ } { print > ("seed/logs/" n - 1 ".log") }'
-# shellcheck disable=SC2046
-expect 0 import --dir from-seed $(find seed/logs -name '*.log' | sort -t/ -k3n)
+expect 0 import --dir from-seed seed/logs/*.log
 assert_stdout 'files 12\nlines 59\nsets 24\nremoves 23\nskipped 12\n'
 expect 0 export --dir from-seed
 assert_stdout '{"cmd":"Set","key":"key11","value":"value11"}
 {"cmd":"Set","key":"last","value":"11"}\n'
-# In the order of a shell, 10.log before 2.log, older values would take the place of newer ones.
-expect 2 import --dir disordered seed/logs/*.log
-assert_stderr 'seed/logs/2.log is older than seed/logs/11.log'
-echo '{"cmd":"Rm","key":"between"}' >between
-expect 2 import --dir order seed/logs/11.log between ./seed/logs/2.log
-assert_stderr './seed/logs/2.log is older than seed/logs/11.log'
-check "segments out of order create no store" [ ! -e disordered ]
+# Other files keep their places, and so do the segments of different folders.
+mkdir other
+echo '{"cmd":"Set","key":"last","value":"between"}' >between
+echo '{"cmd":"Set","key":"last","value":"other"}' >other/5.log
+expect 0 import --dry-run seed/logs/11.log between ./seed/logs/2.log other/5.log seed/logs/1.log
+check "only the segments of one folder change places" [ "$(
+	sed -n 's/.*"last","value":"\([^"]*\)".*/\1/p' out | xargs
+)" = "2 between 11 other 1" ]
 
 # Odd keys and values, by way of the server: a command line cannot hold a NUL.
 head -c 65537 /dev/urandom >big
