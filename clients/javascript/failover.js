@@ -26,6 +26,12 @@ const OTHERS_PING_MS = 1000
 /** A call may wait for a slot for this share of its time. The rest is for the response. */
 const QUEUE_SHARE = 0.8
 
+/**
+ * Each node has its own history, so another one may answer the read.
+ * @param {AryavarthError} error
+ */
+const lacksHistory = error => error.problem === 'past-not-kept'
+
 export class Node {
   heardAt = -Infinity
   failedAt = 0
@@ -166,6 +172,7 @@ async function tryNode(node, request, limits, outage) {
   const {status} = reply
   const error = errorOf(node.url, reply)
   if (status === 429) return {error, mayHaveActed: false, isLasting: false}
+  if (lacksHistory(error)) return {error, mayHaveActed: false, isLasting: true}
   if (status < 500) throw error
   node.failedAt = now()
   node.isSuspect = error.problem === 'shutting-down'
@@ -224,6 +231,8 @@ class Retries {
         this.#end = Math.min(this.#end, deadline - 1.25 * (now() - start))
       if (error.status === 429 || now() >= this.#end) break
     }
+    const forgotten = this.#failures.find(failure => lacksHistory(failure.error))
+    if (forgotten) throw this.#unknown ?? forgotten.error
   }
 
   /** Waits for the next round, or throws if there is none. */

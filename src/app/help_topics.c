@@ -177,6 +177,7 @@ static const struct ary_help_topic topics[] = {
 	    "or about 9 if it freezes during a request.\n"
 	  "A read goes to the next node after any failure of a node. A write does so only "
 	    "if the node is unreachable, or says that nothing was stored.\n"
+	  "A read of the past also goes on if a node lacks that history.\n"
 	  "A request is never repeated once its output has begun, or its input was read "
 	    "from a stream. 'watch' resumes at the next node.\n"
 	  "If the list contains @ or /, each address after the first needs http:// or "

@@ -131,6 +131,34 @@ TEST(key_not_found_causes_no_failover)
 	end(&pair, 0);
 }
 
+#define FORGOTTEN PROBLEM("past-not-kept", "")
+#define OF_CLUSTER "Aryavarth-Seq: 7\r\n"
+
+TEST(read_fails_over_after_a_410_only_for_the_history_of_a_clusters_node)
+{
+	static const struct {
+		const char *fields, *body;
+		bool goes_on;
+	} rows[] = {
+		{OF_CLUSTER, FORGOTTEN, true},
+		{"", FORGOTTEN, false},
+		{OF_CLUSTER, "a gateway's page", false},
+	};
+
+	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+		struct pair pair = {.first = {.status = "410 Gone",
+					      .fields = rows[i].fields,
+					      .body = rows[i].body}};
+		bool goes_on = rows[i].goes_on;
+
+		start(&pair, "200 OK", "value");
+		RUN(&pair.first, &pair.program, NULL, "get", "k", "--at=5", pair.option);
+		script_expect(&pair.program, goes_on ? 0 : 3, goes_on ? "value" : "",
+			      goes_on ? NULL : url_of(&pair.first));
+		end(&pair, goes_on);
+	}
+}
+
 TEST(get_does_not_fail_over_after_printing_part_of_the_value)
 {
 	struct pair pair = {

@@ -35,6 +35,7 @@ class Retries:
         self.end = deadline  # no attempt begins later
         self.unknown: AryavarthError | None = None  # of an attempt that may have taken effect
         self._cluster = cluster
+        self._forgotten: AryavarthError | None = None  # of the first node that lacks the history
         self._latest: dict[Address, AryavarthError] = {}
         self._is_temporary = False  # a failure of this round may pass
         self._was_refused = False  # an address has taken no connection in this round
@@ -42,6 +43,9 @@ class Retries:
 
     def note(self, address: Address, error: AryavarthError, was_sent: bool,
              was_connected: bool, is_rejected: bool = False) -> None:
+        if error.problem == "past-not-kept":  # each node has its own history
+            self._forgotten = self._forgotten or error
+            return
         status = error.status
         is_node_failure = status is None or status >= 500
         if is_node_failure:
@@ -72,6 +76,8 @@ class Retries:
     async def pause(self) -> None:
         """Waits for the next round of all addresses."""
         cluster, errors = self._cluster, self._latest.values()
+        if self._forgotten:
+            self.fail()
         if self._is_temporary:
             pause = max([self._pause, *map(self._asked_pause, errors)])
             if now() + pause >= self.end:
@@ -88,7 +94,8 @@ class Retries:
         if self.unknown:
             raise outcome_unknown(self.unknown)
         errors = list(self._latest.values())
-        raise (error or next((each for each in reversed(errors) if each.status), None)
+        raise (error or self._forgotten
+               or next((each for each in reversed(errors) if each.status), None)
                or Unavailable("; ".join(map(str, errors)) or "the deadline has passed"))
 
 

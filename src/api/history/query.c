@@ -64,6 +64,16 @@ void ary_history_request_launch(struct ary_api *api, struct ary_call *call)
 	ary_history_worker_submit(request->store, &request->query);
 }
 
+static void refuse_forgotten(const struct ary_api *api, struct ary_call *call)
+{
+	const struct ary_history_request *request = call->work;
+	struct ary_error detail;
+
+	(void)ary_fail(&detail, ARY_FORGOTTEN, "%s%s", request->err.text,
+		       api->cluster != NULL ? "; another node may have that history" : "");
+	(void)ary_problem_respond_history(call, request->since.time_ms, detail.text);
+}
+
 bool ary_history_request_succeeded(struct ary_api *api, struct ary_call *call)
 {
 	const struct ary_history_request *request = call->work;
@@ -74,7 +84,7 @@ bool ary_history_request_succeeded(struct ary_api *api, struct ary_call *call)
 	if (request->err.status == ARY_OK)
 		return true;
 	if (request->err.status == ARY_FORGOTTEN)
-		(void)ary_problem_respond_history(call, request->since.time_ms, request->err.text);
+		refuse_forgotten(api, call);
 	else if (request->err.status == ARY_INVALID)
 		(void)ary_problem_respond(call, ARY_PROBLEM_INVALID_PARAMETER, "%s",
 					  request->err.text);

@@ -216,9 +216,10 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 		"past-not-kept", 410, 0, "History not retained",
 		"The history does not reach back to the requested time or revision. `since` is the "
 		"time from which it is complete.",
-		"Ask for a later time, or take the value from a backup. After a restore or a wrong "
-		"clock, ask for a revision. To retain more from now on, start the server with a "
-		"longer --history."},
+		"In a cluster, ask the other nodes: each has its own history, and another node may "
+		"have that time. Otherwise ask for a later time, or take the value from a backup. "
+		"After a restore or a wrong clock, ask for a revision. To retain more from now on, "
+		"start the server with a longer --history."},
 	[ARY_PROBLEM_PRECONDITION_FAILED] = {
 		"precondition-failed", 412, 0, "Precondition failed",
 		"A compare-and-swap or another precondition failed: If-Match, If-Unmodified-Since, "

@@ -36,6 +36,8 @@ struct job {
 	size_t tried;
 	struct ary_upstream_request *attempt; /* owned; NULL: there is none */
 	bool is_ping;			      /* `attempt` only asks whether the address replies */
+	/* owned: the first attempt that has ended with `past-not-kept`; NULL: there is none */
+	struct ary_upstream_request *forgotten;
 	uint64_t submitted_ns;
 	bool has_woken;
 	bool has_outcome;
@@ -271,6 +273,43 @@ static void fail_all(struct job *job)
 					    : "no address of the shard works");
 }
 
+/* Makes the first 410 the current attempt of JOB again. */
+static void return_to_forgotten(struct job *job)
+{
+	job->attempt->upstream->destroy(job->attempt);
+	job->attempt = job->forgotten;
+	job->forgotten = NULL;
+	swap(&job->request.url, &job->attempt->url);
+}
+
+/* Acts on the VERDICT of the current attempt: starts the next one, or wakes the owner of JOB. */
+static void conclude(struct job *job, const struct ary_verdict *verdict)
+{
+	bool lacks_history = verdict->lacks_history && job->attempt->is_done;
+	bool has_failed = verdict->has_failed;
+	bool may_go_on = (lacks_history || (has_failed && verdict->may_repeat)) && !job->has_woken;
+
+	if (may_go_on && job->tried < job->count) {
+		if (lacks_history && job->forgotten == NULL) {
+			job->forgotten = job->attempt;
+			job->attempt = NULL;
+		}
+		atomic_fetch_add(&job->failover->stats.failovers, 1);
+		try_next(job);
+		return;
+	}
+	if (may_go_on && job->forgotten != NULL) {
+		return_to_forgotten(job);
+		has_failed = false;
+	}
+	if (may_go_on && has_failed && job->count > 1)
+		fail_all(job);
+	else
+		take_reply(job);
+	count_outcome(job, outcome_of(job->request.error.status, has_failed));
+	wake(job);
+}
+
 static void on_wake(void *context)
 {
 	struct job *job = context;
@@ -294,19 +333,7 @@ static void on_wake(void *context)
 		ary_addresses_note_success(job->failover->addresses, job->store,
 					   job->urls[job->tried - 1],
 					   ary_monotonic_ms(job->failover->env));
-
-	bool may_go_on = verdict.has_failed && verdict.may_repeat && !job->has_woken;
-	if (may_go_on && job->tried < job->count) {
-		atomic_fetch_add(&job->failover->stats.failovers, 1);
-		try_next(job);
-		return;
-	}
-	if (may_go_on && job->count > 1)
-		fail_all(job);
-	else
-		take_reply(job);
-	count_outcome(job, outcome_of(job->request.error.status, verdict.has_failed));
-	wake(job);
+	conclude(job, &verdict);
 }
 
 /* ---- The upstream client ---- */
@@ -351,6 +378,8 @@ static void destroy(struct ary_upstream_request *request)
 	}
 	if (job->attempt != NULL)
 		job->attempt->upstream->destroy(job->attempt);
+	if (job->forgotten != NULL)
+		job->forgotten->upstream->destroy(job->forgotten);
 	ary_buf_release(&job->failures);
 	ary_spares_put(&job->failover->jobs, request);
 }

@@ -8,13 +8,16 @@
  * of its body is gone, and nothing of its reply is relayed. So a write that may have arrived is
  * never sent again.
  *
+ * Each node has its own history, so a read also goes on after 410 `past-not-kept`. If no other
+ * address answers the read, the first 410 is its reply.
+ *
  * A frozen node still accepts connections, so a write to it would have an unknown outcome. If the
  * shard has several addresses, a silent one must therefore reply to a ping (GET /livez) before it
  * gets a write. Any status will do, because a gateway may not forward that path. A write whose
  * client has left meanwhile is not sent, because it could overwrite that client's later writes.
  *
  * The `target` of a request lacks the path of the address. After a `wake`, its `url` is the address
- * of the last attempt.
+ * that has replied, or else that of the last attempt.
  *
  * An address counts as silent after a second, so a write can still have an unknown outcome in
  * the second after a node freezes.

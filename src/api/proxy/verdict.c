@@ -65,6 +65,9 @@ static void judge_reply(const struct ary_upstream_request *attempt, struct ary_v
 		(void)ary_fail(&out->error, ARY_IO, "%s: another store answers", url);
 	} else if (attempt->status == 503 && is_problem(attempt) && attempt->method != ARY_HEAD) {
 		judge_problem(attempt, out);
+	} else if (attempt->status == 410) {
+		/* `past-not-kept` is the only problem with this status, and a HEAD has no body. */
+		out->lacks_history = is_problem(attempt) && ary_upstream_is_read(attempt);
 	} else if (attempt->status >= 502 && attempt->status <= 504) {
 		/* This is a gateway's reply, or a problem without its body. Only the first proxy
 		 * repeats such a HEAD, or the attempts would multiply with each hop of a loop. */

@@ -8,7 +8,8 @@
 #include "api/proxy/upstream.h"
 
 struct ary_verdict {
-	bool has_failed; /* another address of the shard may do better */
+	bool lacks_history; /* the address works, but another node may have what it has dropped */
+	bool has_failed;    /* another address of the shard may do better */
 	/* The following fields are set only if `has_failed`. */
 	bool may_repeat;	       /* the request is a read, or has certainly had no effect */
 	enum ary_problem_kind problem; /* the node's refusal, or else SHARD_UNREACHABLE */

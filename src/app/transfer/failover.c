@@ -120,6 +120,7 @@ struct failures {
 	char others[ARY_ERROR_TEXT_BYTES]; /* the other addresses, each after a space */
 	/* borrowed: the first address that has missed a ping; `base` NULL: none has */
 	struct ary_server_url silent;
+	struct ary_error forgotten; /* of the first node that lacks the history; OK: none does */
 };
 
 static void note_failure(const struct ary_transfer *transfer, const struct ary_error *err,
@@ -141,6 +142,13 @@ static void note_failure(const struct ary_transfer *transfer, const struct ary_e
 /* Sets ERR to the most telling of FAILURES, and names the other addresses in its text. */
 static enum ary_status sum_up(const struct failures *failures, struct ary_error *err)
 {
+	if (failures->forgotten.status != ARY_OK) {
+		*err = failures->forgotten;
+		return failures->count == 0 ? err->status
+					    : ary_fail(err, err->status, "%s; also failed: %s%s",
+						       failures->forgotten.text,
+						       failures->best_base, failures->others);
+	}
 	*err = failures->best;
 	if (failures->count == 1)
 		return err->status;
@@ -161,6 +169,19 @@ static bool may_repeat(const struct ary_transfer *transfer)
 	return !transfer->has_streamed && !transfer->was_stopped &&
 	       (!ary_transfer_is_write(transfer) || transfer->times_sent == 0 ||
 		has_stored_nothing(transfer));
+}
+
+/* Each node of a cluster has its own history. A server without a cluster shares its revisions with
+ * no other address. */
+static bool lacks_history(const struct ary_transfer *transfer)
+{
+	return ary_reply_is(&transfer->reply, ARY_PROBLEM_HISTORY_NOT_RETAINED) &&
+	       ary_transfer_is_from_cluster(transfer);
+}
+
+static bool may_go_on(const struct ary_transfer *transfer)
+{
+	return (transfer->has_node_failed || lacks_history(transfer)) && may_repeat(transfer);
 }
 
 static void note_health(const struct ary_transfer *transfer)
@@ -214,9 +235,11 @@ static enum ary_status try_each(struct ary_transfer *transfer, struct ary_endpoi
 		status = try_address(transfer, server, request, ping_ms, err);
 		if (transfer->has_node_failed)
 			note_failure(transfer, err, failures);
+		if (lacks_history(transfer) && failures->forgotten.status == ARY_OK)
+			failures->forgotten = *err;
 		if (transfer->is_frozen && failures->silent.base == NULL)
 			failures->silent = server->url;
-	} while (transfer->has_node_failed && may_repeat(transfer) && --left > 0);
+	} while (may_go_on(transfer) && --left > 0);
 	free(is_tried);
 	return status;
 }
@@ -231,13 +254,13 @@ static enum ary_status run_with_failover(struct ary_transfer *transfer, struct a
 
 	/* All nodes may be slow, or the network. */
 	if (transfer->has_node_failed && may_repeat(transfer) && !failures.has_reply &&
-	    failures.silent.base != NULL && !server->is_optional &&
-	    server->timeout_ms > PING_MS_MAX) {
+	    failures.forgotten.status == ARY_OK && failures.silent.base != NULL &&
+	    !server->is_optional && server->timeout_ms > PING_MS_MAX) {
 		server->url = failures.silent;
 		status = try_address(transfer, server, request, server->timeout_ms, &failure);
 	}
-	if (transfer->has_node_failed && may_repeat(transfer) &&
-	    (failures.has_reply || transfer->status == 0))
+	if (may_go_on(transfer) &&
+	    (failures.has_reply || failures.forgotten.status != ARY_OK || transfer->status == 0))
 		status = sum_up(&failures, &failure);
 	else if (status != ARY_OK && transfer->was_stopped && failures.count > 0)
 		ary_error_wrap(&failure, status, "%s; then", failures.best.text);

@@ -10,6 +10,9 @@
  * goes on only if it was never sent, or if Aryavarth replies that it has stored nothing. No request
  * goes on once its source or its sink has been called.
  *
+ * History: a read also goes on after 410 `past-not-kept` from a node of a cluster. That node has
+ * not failed. If no other node answers the read, the first 410 is its error.
+ *
  * Overload: a read that gets 503 `overloaded` is sent again, until `timeout_ms` has passed.
  *
  * Pings: a frozen node accepts connections, and a slow request looks like one. So if there are

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
 # Promise: each node compacts on its own, and keeps every change with its writer's name, in its log
-# or its archive. After a snapshot install, a node's history begins anew.
+# or its archive. After a snapshot install, a node's history begins anew, and commands ask
+# their other addresses.
 #
 # It prints its seed; ARYAVARTH_SEED repeats a run.
 # Tier: tsan_soak
@@ -81,6 +82,12 @@ for node in 1 2; do
 		ask_retrying 200 -X POST "$(url_of $node)/compact?full"
 done
 check "a write follows the compactions" ask_retrying 204 -X PUT -d 4 "$url_1/keys/first"
+seq=$(sed -n 's/^etag: "\([0-9]*\)".*/\1/ip' "$work/head")
+check "that value is replaced" ask_retrying 204 -X PUT -d 5 "$url_1/keys/first"
+for node in 1 2; do
+	check "node $node has the new value" has_value $node first 5
+	check "node $node archives the old one" ask_retrying 200 -X POST "$(url_of $node)/compact"
+done
 # shellcheck disable=SC2086 # these are words
 start_node 3 $options
 check "node 3 copies the store" wait_for grep -q event=store_copied "$work/log3"
@@ -90,5 +97,25 @@ says_since() {
 	grep -q '"history_since":"20' "$work/body"
 }
 check "node 3 reports its history's horizon" wait_for says_since
+
+# Commands ask the other nodes for what node 3 lacks.
+expect 3 get first --at "$seq" --server "$url_3"
+assert_stderr 'History not retained: .*; another node may have that history$'
+expect 0 get first --at "$seq" --server "$url_3,$url_1"
+assert_stdout 4
+expect 0 export --at "$seq" --server "$url_3,$url_1"
+check "the export has the value of that time" has out '"first".*"value":"4"'
+expect 0 undo --prefix first --at "$seq" --server "$url_3,$url_1"
+assert_stdout 'sets 1\nremoves 0\nconflicts 0\n'
+check "node 3 has the old value again" has_value 3 first 4
+
+# If no named node has the history, the first 410 is the error.
+expect 3 undo --at 3 --server "$url_3,$url_1,$url_2"
+assert_stderr "$url_3: History not retained: .*history$"
+stop TERM 2
+expect 3 undo --at "$seq" --server "$url_3,$url_2"
+assert_stderr "$url_3: History not retained: .*; also failed: $url_2$"
+expect 3 undo --at "$seq" --server "$url_2,$url_3"
+assert_stderr "$url_3: History not retained: .*; also failed: $url_2$"
 
 finish

@@ -5,7 +5,8 @@ import time
 from collections.abc import Callable
 from typing import Any
 
-from gateway import Exchange, after, cut, drop, forward, freeze, hang, lose_reply, problem, reply
+from gateway import (Exchange, Gateway, after, cut, drop, forward, freeze, hang, lose_reply,
+                     problem, reply)
 from nodes import next_address
 from remote import SECRET, Driver, Raised, Remote, check_secrecy
 from trial import PLAIN, TIMEOUT, Trial, column, on, raises, same, source
@@ -114,6 +115,26 @@ def a_read_or_idempotent_write_goes_on_after_any_failure(t: Trial) -> None:
     kv.expire(t.key, 900, idempotent=True)
     kv.delete(t.key, idempotent=True)
     kv.delete_prefix(t.prefix, idempotent=True)
+
+
+@on(PLAIN)
+def a_read_of_the_past_goes_on_after_a_node_without_the_history(t: Trial) -> None:
+    def forgetful(detail: str = "") -> Gateway:
+        return t.gateway(problem(410, "past-not-kept", {"detail": detail}))
+
+    t.kv.set(t.key, "old")
+    seq = t.kv.entry(t.key)["seq"]
+    t.kv.set(t.key, "new")
+    kv = t.connect(first := forgetful(), next_address(), *t.nodes)
+    # The node has not failed, so it gets the next request.
+    same([kv.get(t.key, at=seq), kv.get(t.key), len(first.requests)], ["old", "new", 2])
+    for last in forgetful("last"), t.gateway(then=NO_LEADER), next_address():
+        with raises("AryavarthError", status=410, details={
+                "type": "/problems/past-not-kept", "title": "past-not-kept", "status": 410,
+                "detail": "first"}):
+            t.connect(forgetful("first"), last, timeout=ENDLESS).get(t.key, at=seq)
+    with raises("AryavarthError", status=410, problem=None):
+        t.connect(t.gateway(reply(410)), *t.nodes).get(t.key, at=seq)
 
 
 @on(PLAIN)

@@ -286,6 +286,47 @@ TEST(unresponsive_node_is_tried_after_nodes_that_answered_no_leader)
 	assert_string_equal(network.received[0], "");
 }
 
+static const struct node forgetful = {.status = 410, .head = PROBLEM_HEAD, .body = "first"};
+
+TEST(read_goes_on_after_a_node_that_lacks_the_history)
+{
+	struct ary_placement placement = shard();
+
+	network.nodes[0] = forgetful;
+	network.nodes[1] = dead;
+	assert_string_equal(ask_shard(ARY_HEAD, placement), "abc");
+	assert_string_equal(ask_shard(ARY_GET, placement), "c");
+	placement.store++;
+	assert_string_equal(ask_shard(ARY_PUT, placement), "a");
+	network.nodes[0].head = "Content-Type: text/html";
+	assert_string_equal(ask_shard(ARY_GET, placement), "a");
+}
+
+TEST(first_410_is_the_reply_if_no_node_has_the_history)
+{
+	const struct node others[] = {
+		{.status = 410, .head = PROBLEM_HEAD, .body = "later"},
+		PROBLEM("no-leader"),
+		dead,
+	};
+	struct ary_placement placement = shard();
+
+	network.nodes[0] = forgetful;
+	for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
+		network.nodes[1] = network.nodes[2] = others[i];
+		placement.store++;
+		struct ary_upstream_request *outgoing = begin(ARY_GET, placement);
+		submit(outgoing, "", true);
+		assert_string_equal(network.tried, "abc");
+		assert_int_equal(outgoing->error.status, ARY_OK);
+		assert_int_equal(outgoing->status, 410);
+		assert_true(ary_bytes_equal(ary_buf_view(&outgoing->body), ary_bytes_of("first")));
+		assert_string_equal((const char *)outgoing->url.data, "http://a");
+		ary_compose_destroy(outgoing);
+	}
+	assert_int_equal(ary_failover_stats(network.failover)->requests[ARY_FAILOVER_FAILED], 0);
+}
+
 TEST(write_fails_over_only_if_it_had_no_effect)
 {
 	/* clang-format off */
