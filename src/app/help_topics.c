@@ -171,6 +171,8 @@ static const struct ary_help_topic topics[] = {
 	{ ARY_FOR_CLUSTER, "The table",
 	  "It shows what the node that you ask knows. A follower may list a new node a "
 	    "moment late.\n"
+	  "If that node knows no leader, the other addresses of --server are asked. The table "
+	    "is then that of the first node that knows one.\n"
 	  "A voter also has the role joining while it copies the store.\n" },
 	{ ARY_FOR_CLUSTER, "Several addresses in --server, for all commands",
 	  "Each address is tried once, in the order given. A frozen node costs 3 seconds, "

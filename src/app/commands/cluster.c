@@ -7,6 +7,7 @@
 #include "api/admin/report.h"
 #include "api/message/uri.h"
 #include "app/client/local.h"
+#include "app/transfer/health.h"
 #include "app/transfer/transfer.h"
 #include "app/command.h"
 #include "app/options/console.h"
@@ -219,6 +220,15 @@ static bool report_member(const struct ary_cluster_state *state, size_t peer, bo
 	return problem != NULL;
 }
 
+/* Whether the node that has reported STATE would know a leader that it can reach. */
+static bool takes_part(const struct ary_cluster_state *state)
+{
+	if (state->self >= state->count || state->is_removed)
+		return false;
+	return !state->members[state->self].is_copying &&
+	       !state->members[state->self].has_lost_data;
+}
+
 /* Warns about the problems of the cluster, and returns whether there are any. Unless IS_CHECK
  * (--check) is set, skips the problems that the printed table of members already shows. */
 static bool report_problems(const struct ary_cluster_state *state, bool is_check)
@@ -234,7 +244,7 @@ static bool report_problems(const struct ary_cluster_state *state, bool is_check
 		has_problem = report_member(state, peer, is_check) || has_problem;
 	if (state->leader != SIZE_MAX)
 		return report_full_nodes(state) || has_problem;
-	if (state->self < state->count && state->members[state->self].is_copying)
+	if (!takes_part(state))
 		ary_warn("this node does not know the other roles yet; ask another node");
 	else
 		ary_warn("no leader, so nothing can be written");
@@ -283,6 +293,45 @@ static enum ary_exit check_ready(struct ary_endpoint *server, struct ary_transfe
 			    (int)reason.size, (const char *)reason.data);
 }
 
+/* How much a node's view says about the cluster. */
+enum view_rank { VIEW_UNREADABLE, VIEW_OF_OUTSIDER, VIEW_WITHOUT_LEADER, VIEW_WITH_LEADER };
+
+static enum view_rank rank_view(const struct ary_transfer *transfer)
+{
+	struct ary_cluster_state state;
+
+	if (ary_report_read_cluster(&transfer->reply, &state, NULL) != ARY_OK)
+		return VIEW_UNREADABLE;
+	if (state.leader != SIZE_MAX && !state.is_removed)
+		return VIEW_WITH_LEADER;
+	return takes_part(&state) ? VIEW_WITHOUT_LEADER : VIEW_OF_OUTSIDER;
+}
+
+/* Shows the view in FIRST, which is that of the current address of SERVER. If that node knows no
+ * leader, it may only be cut off. Then asks the remaining addresses, and shows the best view. */
+static enum ary_exit show_best_view(const struct ary_endpoint *server, struct ary_transfer *first)
+{
+	struct ary_transfer_request request = first->request;
+	struct ary_transfer spare = {.curl = NULL}, *best = first, *next = &spare;
+	struct ary_endpoint node = *server;
+
+	request.is_pinned = true;
+	for (size_t i = 0; i < node.addresses.count && rank_view(best) != VIEW_WITH_LEADER; i++) {
+		struct ary_transfer *other = next;
+
+		node.url = node.addresses.urls[i];
+		if (ary_health_of(node.url.base).turn == 0 &&
+		    ary_transfer_run(other, &node, &request, NULL) == ARY_OK &&
+		    rank_view(other) > rank_view(best)) {
+			next = best;
+			best = other;
+		}
+	}
+	enum ary_exit code = show(server->config, best);
+	ary_transfer_release(&spare);
+	return code;
+}
+
 /* After a change of members, says how to correct the routes to a shard. */
 static void advise_routes(const struct ary_config *config, const struct ary_endpoint *server,
 			  const struct ary_reply *reply)
@@ -320,7 +369,8 @@ static enum ary_exit send_request(const struct ary_config *config, enum ary_meth
 	if (!config->is_set[ARY_OPTION_health_timeout_ms])
 		ary_endpoint_prefetch(&server, NULL, NULL);
 	if (ary_transfer_run(&transfer, &server, &request, &err) == ARY_OK) {
-		code = show(config, &transfer);
+		code = method == ARY_GET ? show_best_view(&server, &transfer)
+					 : show(config, &transfer);
 		if (code == ARY_EXIT_OK && method == ARY_POST)
 			advise_routes(config, &server, &transfer.reply);
 		if (code == ARY_EXIT_OK && config->cluster_check)

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
 # Promise: `cluster --check` exits with 0 only if there is a leader and every node is healthy.
-# Whichever node is asked, it names one that is paused, is down, or has lost its data.
+# Whichever node is asked, it names one that is paused, is down, or has lost its data. It does not
+# say "no leader" if another of its addresses knows one.
 # Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
@@ -47,6 +48,13 @@ for url in "$lead_url" "$follow_url" "$(url_of "$other")"; do
 	check "$url names the wiped node" \
 		wait_for reports "$url" "$failing has lost its data.*replace $failing $failing"
 done
+for urls in "$other_url" "$other_url,http://$host:1,$follow_url"; do
+	check "$urls names the wiped node" reports "$urls" "$failing has lost its data"
+	check "$urls does not deny the leader" [ "$(count 'no leader' <"$work/err")" -eq 0 ]
+done
+check "the table is that of a member" has out "^$host:707$follower  *follower .* self"
+expect 0 cluster --json --server "$other_url,$lead_url"
+check "the JSON is that of a member" has out "\"leader\":\"$host:707$leader\""
 expect 0 cluster --server "$lead_url"
 assert_stderr "$failing has lost its data"
 check "the table has no revision for the wiped node" has out "^$failing  *follower  *-  *- "
@@ -58,9 +66,19 @@ check "cluster replace succeeds" \
 	wait_for change_members replace "$failing" "$failing" --server "$lead_url"
 check "all nodes are healthy again" wait_for is_healthy "$lead_url"
 
+# The first node must be ready itself, even if another one finds all healthy.
 stop KILL "$other"
+check "cluster remove succeeds" wait_for change_members remove "$failing" --server "$lead_url"
+check "the other nodes are healthy" wait_for is_healthy "$lead_url"
+rm -r "$work/store$other"
+start_node "$other"
+check "the outsider is named" wait_for reports "$other_url,$lead_url" "$other_url is not ready"
+check "the table has the leader" has out ' leader '
+
 stop KILL "$follower"
 check "there is no quorum" wait_for reports "$lead_url" 'no leader'
+check "the outsider does not hide that" reports "$other_url,$lead_url" 'no leader'
+stop KILL "$other"
 
 # A cluster that was restored from a shard serves no key.
 stop KILL "$leader"
