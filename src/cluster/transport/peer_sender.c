@@ -66,15 +66,15 @@ static void open_link(struct ary_peer_sender *sender)
 	ary_buf_release(&hello);
 	ary_mutex_lock(&sender->lock);
 	sender->link = link;
+	sender->state = link != NULL ? ARY_SENDER_SENDING : ARY_SENDER_CONNECTING;
 	sender->connection++;
 	if (link == NULL)
 		lose_pending_locked(sender);
 	else if (tells_loss)
 		sender->has_lost_frames = false;
-	sender->is_reconnecting = false;
 	uint64_t pause_ms = ary_max_u64(sender->retry_ms, ARY_CONNECT_RETRY_MS);
 	sender->retry_ms = link == NULL ? ary_min_u64(2 * pause_ms, ARY_CONNECT_RETRY_MS_MAX) : 0;
-	if (link == NULL && !sender->is_paused && !sender->stopping)
+	if (link == NULL && !sender->is_paused)
 		(void)ary_cond_wait_ms(&sender->changed, &sender->lock, pause_ms);
 	ary_mutex_unlock(&sender->lock);
 }
@@ -91,8 +91,9 @@ static void close_link(struct ary_peer_sender *sender, bool is_broken)
 	sender->link = NULL;
 	sender->must_reconnect = false;
 	sender->has_lost_frames = sender->has_lost_frames || is_broken;
-	sender->is_reconnecting = !is_broken && !sender->is_paused && !sender->stopping;
-	if (!sender->is_reconnecting)
+	sender->state = is_broken || sender->is_paused ? ARY_SENDER_CONNECTING
+						       : ARY_SENDER_RENEWING;
+	if (sender->state != ARY_SENDER_RENEWING)
 		lose_pending_locked(sender);
 	ary_mutex_unlock(&sender->lock);
 	ary_link_close(link);
@@ -102,7 +103,7 @@ static void close_link(struct ary_peer_sender *sender, bool is_broken)
 
 static bool must_close_locked(const struct ary_peer_sender *sender) ARY_REQUIRES(&sender->lock)
 {
-	return sender->must_reconnect || sender->is_paused || sender->stopping;
+	return sender->must_reconnect || sender->is_paused;
 }
 
 static bool has_work_locked(const struct ary_peer_sender *sender) ARY_REQUIRES(&sender->lock)
@@ -116,13 +117,13 @@ static bool has_work_locked(const struct ary_peer_sender *sender) ARY_REQUIRES(&
 static bool take_pending(struct ary_peer_sender *sender, struct ary_outbox *frames)
 {
 	ary_mutex_lock(&sender->lock);
-	sender->is_waiting = true;
+	sender->state = ARY_SENDER_WAITING;
 	while (!has_work_locked(sender)) {
 		if (!ary_cond_wait_ms(&sender->changed, &sender->lock, ARY_SENDER_POLL_MS))
 			sender->must_reconnect = sender->must_reconnect ||
 						 ary_link_is_closed(sender->link);
 	}
-	sender->is_waiting = false;
+	sender->state = ARY_SENDER_SENDING;
 	struct ary_outbox empty = *frames;
 	*frames = sender->pending;
 	sender->pending = empty;
@@ -131,17 +132,15 @@ static bool take_pending(struct ary_peer_sender *sender, struct ary_outbox *fram
 	return goes_on;
 }
 
-/* False: the sender is paused or stopping. The thread must then end, and not take the lock
- * again. */
+/* False: the sender is paused. The thread must then end, and not take the lock again. */
 static bool may_connect(struct ary_peer_sender *sender)
 {
 	ary_mutex_lock(&sender->lock);
-	bool goes_on = !sender->is_paused && !sender->stopping;
+	bool goes_on = !sender->is_paused;
 	if (!goes_on) {
 		lose_pending_locked(sender);
 		ary_outbox_release(&sender->pending);
-		sender->is_reconnecting = false;
-		sender->has_ended = true;
+		sender->state = ARY_SENDER_ENDED;
 		ary_cond_signal(&sender->changed);
 	}
 	ary_mutex_unlock(&sender->lock);
@@ -184,7 +183,7 @@ bool ary_peer_sender_send(struct ary_peer_sender *sender, struct ary_bytes frame
 			  struct ary_shared_frames *shared)
 {
 	ary_mutex_lock(&sender->lock);
-	bool is_taken = (sender->link != NULL || sender->is_reconnecting) &&
+	bool is_taken = (sender->link != NULL || sender->state == ARY_SENDER_RENEWING) &&
 			has_room(&sender->pending, shared != NULL) &&
 			(shared != NULL ? ary_outbox_put_shared(&sender->pending, shared)
 					: ary_outbox_put(&sender->pending, frames));
@@ -197,7 +196,7 @@ bool ary_peer_sender_send(struct ary_peer_sender *sender, struct ary_bytes frame
 bool ary_peer_sender_send_now(struct ary_peer_sender *sender, struct ary_bytes frames)
 {
 	ary_mutex_lock(&sender->lock);
-	bool is_free = sender->is_waiting && !has_work_locked(sender);
+	bool is_free = sender->state == ARY_SENDER_WAITING && !has_work_locked(sender);
 	if (is_free) {
 		ary_link_send_now(sender->link, frames.data, frames.size);
 		if (ary_link_has_backlog(sender->link))
@@ -245,9 +244,12 @@ void ary_peer_sender_resend_hello(struct ary_peer_sender *sender)
 static enum ary_status start_thread_locked(struct ary_peer_sender *sender, struct ary_error *err)
 	ARY_REQUIRES(&sender->lock)
 {
-	sender->has_ended = false;
+	enum ary_status status =
+		ary_thread_start(&sender->thread, "peer-out", run_sender, sender, err);
+
+	sender->state = status == ARY_OK ? ARY_SENDER_CONNECTING : ARY_SENDER_ENDED;
 	sender->retry_ms = 0;
-	return ary_thread_start(&sender->thread, "peer-out", run_sender, sender, err);
+	return status;
 }
 
 void ary_peer_sender_pause(struct ary_peer_sender *sender, bool is_paused)
@@ -257,10 +259,10 @@ void ary_peer_sender_pause(struct ary_peer_sender *sender, bool is_paused)
 		sender->is_paused = is_paused;
 		ary_cond_signal(&sender->changed);
 	}
-	if (sender->has_ended)
+	if (sender->state == ARY_SENDER_ENDED)
 		ary_thread_join(&sender->thread);
 	/* If the thread cannot start, the peer is unreachable until the next call. */
-	if (!is_paused && !sender->thread.running)
+	if (!is_paused && sender->state == ARY_SENDER_ENDED)
 		(void)start_thread_locked(sender, NULL);
 	ary_mutex_unlock(&sender->lock);
 }
@@ -268,9 +270,9 @@ void ary_peer_sender_pause(struct ary_peer_sender *sender, bool is_paused)
 bool ary_peer_sender_is_idle(struct ary_peer_sender *sender)
 {
 	ary_mutex_lock(&sender->lock);
-	if (sender->has_ended)
+	if (sender->state == ARY_SENDER_ENDED)
 		ary_thread_join(&sender->thread);
-	bool is_idle = sender->is_paused && !sender->thread.running;
+	bool is_idle = sender->is_paused && sender->state == ARY_SENDER_ENDED;
 	ary_mutex_unlock(&sender->lock);
 	return is_idle;
 }
@@ -320,10 +322,10 @@ enum ary_status ary_peer_sender_start(struct ary_peer_sender *sender, const char
 void ary_peer_sender_release(struct ary_peer_sender *sender)
 {
 	ary_mutex_lock(&sender->lock);
-	sender->stopping = true;
+	sender->is_paused = true;
 	ary_cond_signal(&sender->changed);
 	/* Give the thread time to send the last replies to the peer. */
-	while (sender->thread.running && !sender->has_ended &&
+	while (sender->state != ARY_SENDER_ENDED &&
 	       ary_cond_wait_ms(&sender->changed, &sender->lock, ARY_SENDER_LINGER_MS))
 		continue;
 	if (sender->link != NULL)

@@ -11,6 +11,15 @@
 #include "cluster/transport/peers.h"
 #include "env/thread.h"
 
+/* What a sender's thread does. Only in the last two states is there a link. */
+enum ary_peer_sender_state {
+	ARY_SENDER_ENDED,      /* it has finished or never run, so joining it does not wait */
+	ARY_SENDER_CONNECTING, /* it connects or backs off, and frames are dropped */
+	ARY_SENDER_RENEWING,   /* it connects after a planned close, and frames are kept */
+	ARY_SENDER_SENDING,
+	ARY_SENDER_WAITING, /* it waits for frames, so the holder of the lock may use the link */
+};
+
 struct ary_peer_sender {
 	const struct ary_peers_options *options;
 	size_t to; /* the peer's index */
@@ -19,21 +28,17 @@ struct ary_peer_sender {
 	struct ary_address address;
 	struct ary_mutex lock; /* guards the fields below */
 	struct ary_thread thread;
+	enum ary_peer_sender_state state;
 	struct ary_cond changed;
 	struct ary_outbox pending;
 	struct ary_link *link; /* NULL: not connected */
 	uint64_t connection;   /* counts the attempts to connect, and so identifies `link` */
 	/* How long to pause after the next failed connect; 0: the shortest pause. */
 	uint64_t retry_ms;
-	bool is_waiting; /* the thread waits for frames, so the holder of `lock` may use `link` */
-	bool must_reconnect; /* the thread is to close `link` and connect again */
-	/* the connection was closed on purpose and is being reopened; the frames in `pending` are
-	 * kept */
-	bool is_reconnecting;
-	bool has_lost_frames; /* frames were lost, and the peer has not been told yet */
-	bool is_paused;	      /* do not connect to the peer for now */
-	bool stopping;
-	bool has_ended; /* the thread has finished, so joining it does not wait */
+	/* Requests to the thread, which may come in any state: */
+	bool is_paused;	      /* close `link`, and end */
+	bool must_reconnect;  /* close `link`, and connect again */
+	bool has_lost_frames; /* tell the peer on the next connection that frames were lost */
 };
 
 /* Makes SENDER the idle sender on CHANNEL to the peer index TO. Borrows OPTIONS. */
