@@ -383,6 +383,11 @@ uint64_t ary_cluster_hash_peers(const struct ary_peers_options *peers);
  * ary_peers_handler. */
 bool ary_cluster_put_hello(void *context, size_t to, struct ary_buf *out);
 
+/* Both return the address that the sender has dialled; see struct ary_peers_handler. The second
+ * takes the BODY of a COPY frame. */
+struct ary_bytes ary_cluster_read_dialled(struct ary_bytes body, bool is_copy);
+struct ary_bytes ary_cluster_read_copy_dialled(struct ary_bytes body);
+
 /* Whether the unknown sender of a HELLO may become a peer; see struct ary_peers_handler. */
 bool ary_cluster_admit_peer(void *context, struct ary_bytes body);
 

@@ -66,11 +66,13 @@ bool ary_cluster_put_hello(void *context, size_t to, struct ary_buf *out)
 	       ary_wire_put_number(out, committed) &&
 	       ary_wire_put_number(out, ARY_FORMAT_VERSION_MAX) &&
 	       ary_wire_put_number(out, ARY_WRITE_UPDATE) &&
-	       ary_wire_put_number(out, ARY_PROTOCOL_LATEST);
+	       ary_wire_put_number(out, ARY_PROTOCOL_LATEST) &&
+	       ary_wire_put_text(out, ary_bytes_of(ary_peers_name(cluster->peers, to)));
 }
 
-/* Parses what ary_cluster_put_hello has written. False: BODY is malformed. */
-static bool read_hello(struct ary_bytes body, struct ary_hello *out)
+/* Parses what ary_cluster_put_hello has written. *DIALLED_OUT borrows from BODY. False: BODY is
+ * malformed. */
+static bool read_hello(struct ary_bytes body, struct ary_hello *out, struct ary_bytes *dialled_out)
 {
 	struct ary_wire wire = {.rest = body};
 
@@ -89,6 +91,7 @@ static bool read_hello(struct ary_bytes body, struct ary_hello *out)
 	out->format = ary_wire_number(&wire);
 	out->last_op = ary_wire_number(&wire);
 	out->protocol = ary_wire_number(&wire);
+	*dialled_out = ary_wire_text(&wire);
 	/* The version is shown to users, so it must be plain text. */
 	if (version.size >= sizeof(out->version) || !ary_record_type_valid(version))
 		version.size = 0;
@@ -98,11 +101,23 @@ static bool read_hello(struct ary_bytes body, struct ary_hello *out)
 	return is_good;
 }
 
+struct ary_bytes ary_cluster_read_dialled(struct ary_bytes body, bool is_copy)
+{
+	struct ary_bytes dialled;
+	struct ary_hello hello;
+
+	if (is_copy)
+		return ary_cluster_read_copy_dialled(body);
+	(void)read_hello(body, &hello, &dialled);
+	return dialled;
+}
+
 /* A node that is still joining accepts a member of any cluster as a peer, even one that is not in
  * --peers. The cluster may have gained members since that list was written. */
 bool ary_cluster_admit_peer(void *context, struct ary_bytes body)
 {
 	struct ary_cluster *cluster = context;
+	struct ary_bytes dialled;
 	struct ary_hello hello;
 
 	ary_mutex_lock(&cluster->lock);
@@ -111,14 +126,16 @@ bool ary_cluster_admit_peer(void *context, struct ary_bytes body)
 	ary_mutex_unlock(&cluster->lock);
 	/* Admit an unknown member of our own cluster, too. It may have been added while this node
 	 * was down, and may be the leader by now. */
-	return read_hello(body, &hello) && hello.cluster != 0 && (joins || hello.cluster == own);
+	return read_hello(body, &hello, &dialled) && hello.cluster != 0 &&
+	       (joins || hello.cluster == own);
 }
 
 bool ary_cluster_handle_hello(struct ary_cluster *cluster, size_t from, struct ary_bytes body)
 {
+	struct ary_bytes dialled;
 	struct ary_hello hello;
 
-	if (!read_hello(body, &hello))
+	if (!read_hello(body, &hello, &dialled))
 		return false;
 	ary_mutex_lock(&cluster->lock);
 	uint64_t own = cluster->node.cluster;

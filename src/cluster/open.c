@@ -75,6 +75,7 @@ enum ary_status ary_cluster_start(const struct ary_cluster_options *options,
 	cluster->options.peers.handler = (struct ary_peers_handler){
 		.context = cluster,
 		.put_hello = ary_cluster_put_hello,
+		.read_dialled = ary_cluster_read_dialled,
 		.admit = ary_cluster_admit_peer,
 		.on_frame = ary_cluster_handle_frame,
 		.serve_copy = ary_cluster_serve_copy,

@@ -50,7 +50,8 @@ struct copy_request {
 	 * behind */
 	bool wants_leader;
 	uint64_t id; /* the peer's id; 0: its version knows neither COPY_WAIT nor COPY_PLAN */
-	uint64_t source_id; /* the node of whose store the peer has a part; 0: none */
+	uint64_t source_id;	  /* the node of whose store the peer has a part; 0: none */
+	struct ary_bytes dialled; /* the address that the peer has dialled; empty: not sent */
 };
 
 struct sender {
@@ -167,18 +168,11 @@ static enum ary_status send_store(struct sender *sender)
 	return status;
 }
 
-/* Any node may send a copy to a new peer. But a peer that was a member already may have
- * acknowledged entries that some followers lack. So only the leader may send it a copy, and the
- * leader's term must be at least the peer's.
- * Exception: the peer has saved its own entries from the seq `kept_from` on, and its request does
- * not set `wants_leader`. Then any node that has all earlier entries may send the copy. */
-void ary_cluster_serve_copy(void *context, struct ary_link *link, struct ary_bytes body)
+/* Parses the BODY of a COPY frame. The result borrows from BODY. */
+static struct copy_request read_request(struct ary_bytes body)
 {
-	struct ary_cluster *cluster = context;
 	struct ary_wire wire = {.rest = body};
 	struct copy_request request;
-	struct ary_view view;
-	struct ary_error err;
 
 	/* The fields must be read in this order. So they are assigned one by one: C does not define
 	 * the order of evaluation in an initializer. */
@@ -190,6 +184,27 @@ void ary_cluster_serve_copy(void *context, struct ary_link *link, struct ary_byt
 	request.wants_leader = ary_wire_number(&wire) != 0;
 	request.id = ary_wire_number(&wire);
 	request.source_id = ary_wire_number(&wire);
+	request.dialled = ary_wire_text(&wire);
+	return request;
+}
+
+struct ary_bytes ary_cluster_read_copy_dialled(struct ary_bytes body)
+{
+	return read_request(body).dialled;
+}
+
+/* Any node may send a copy to a new peer. But a peer that was a member already may have
+ * acknowledged entries that some followers lack. So only the leader may send it a copy, and the
+ * leader's term must be at least the peer's.
+ * Exception: the peer has saved its own entries from the seq `kept_from` on, and its request does
+ * not set `wants_leader`. Then any node that has all earlier entries may send the copy. */
+void ary_cluster_serve_copy(void *context, struct ary_link *link, struct ary_bytes body)
+{
+	struct ary_cluster *cluster = context;
+	const struct copy_request request = read_request(body);
+	struct ary_view view;
+	struct ary_error err;
+
 	ary_cluster_view(cluster, &view);
 	struct ary_store *store = ary_cluster_enter(cluster);
 	if (store == NULL)
@@ -358,16 +373,25 @@ enum ary_status ary_cluster_open_logs(struct ary_cluster *cluster, struct ary_di
 		       : status;
 }
 
-static enum ary_status send_request(struct copy *copy, bool wants_leader)
+static enum ary_status send_request(struct copy *copy, size_t to, bool wants_leader)
 {
 	const struct ary_cluster *cluster = copy->cluster;
 	const uint64_t numbers[] = {
 		cluster->node.cluster != 0, cluster->vote.term, cluster->surviving_tail.first,
 		cluster->has_data,	    wants_leader,	cluster->node.id,
 		cluster->node.source_id};
+	struct ary_buf frame = {0};
+	bool is_built = ary_wire_put_numbers(&frame, ARY_FRAME_COPY, numbers,
+					     sizeof(numbers) / sizeof(*numbers)) &&
+			ary_wire_put_text(&frame, ary_bytes_of(ary_peers_name(cluster->peers, to)));
 
-	return ary_copy_stream_send_numbers(&copy->stream, ARY_FRAME_COPY, numbers,
-					    sizeof(numbers) / sizeof(*numbers));
+	if (is_built)
+		ary_frame_end(&frame, 0);
+	enum ary_status status =
+		is_built ? ary_link_send(copy->stream.link, frame.data, frame.size, copy->err)
+			 : ary_fail(copy->err, ARY_NO_MEMORY, "no memory to copy the store");
+	ary_buf_release(&frame);
+	return status;
 }
 
 /* Registers LINK, so that ary_cluster_cancel can break it. NULL unregisters it. */
@@ -432,7 +456,7 @@ enum ary_status ary_cluster_copy_from(struct ary_cluster *cluster, size_t from, 
 	if (status == ARY_OK)
 		status = check_unused(&copy);
 	if (status == ARY_OK)
-		status = send_request(&copy, wants_leader);
+		status = send_request(&copy, from, wants_leader);
 	if (status == ARY_OK)
 		status = receive_segments(&copy);
 	set_copy_link(cluster, NULL);

@@ -16,6 +16,8 @@ enum {
 	ARY_CONNECT_RETRY_MS_MAX = 1000,
 	/* The pause after a failed accept. */
 	ARY_ACCEPT_PAUSE_MS = 100,
+	/* The least time between log messages about misdirected connections. */
+	ARY_MISDIRECTED_REPORT_MS = 60000,
 	/* How often an idle sender checks whether the peer has closed the connection. */
 	ARY_SENDER_POLL_MS = 200,
 	/* At shutdown, how long the peer may take to receive the last frames. */

@@ -10,6 +10,7 @@
 #include "base/number.h"
 #include "cluster/timeouts.h"
 #include "cluster/transport/peers_private.h"
+#include "env/env.h"
 #include "net/client_address.h"
 
 enum {
@@ -72,6 +73,45 @@ static void report_stranger(struct ary_peers *peers, const char *name, const str
 		ary_diag(ARY_DIAG_WARN, "stranger",
 			 "name=%s hint=\"that node is not a member; see 'aryavarth help cluster'\"",
 			 ary_diag_quote(name, quoted));
+}
+
+static void report_misdirected(struct ary_incoming *incoming, struct ary_bytes dialled)
+{
+	struct ary_peers *peers = incoming->peers;
+	uint64_t now_ms = ary_monotonic_ms(ary_env_posix());
+	char from[ARY_CLIENT_ADDRESS_BYTES];
+	char text[ARY_MEMBER_ADDRESS_BYTES];
+
+	ary_mutex_lock(&peers->lock);
+	bool is_due = now_ms >= peers->misdirected_due_ms;
+	if (is_due)
+		peers->misdirected_due_ms = now_ms + ARY_MISDIRECTED_REPORT_MS;
+	ary_mutex_unlock(&peers->lock);
+	if (!is_due)
+		return;
+	ary_client_address_get(incoming->fd, (struct ary_bytes){NULL, 0}, from);
+	ary_diag(ARY_DIAG_WARN, "peer_misdirected",
+		 "from=%s dialled=\"%.*s\" hint=\"that address leads to this node, which is %s; if "
+		 "this lasts, check DNS and --peers at that peer\"",
+		 from, (int)ary_diag_escape(dialled, text, sizeof(text)), text,
+		 peers->options.names[peers->options.self]);
+}
+
+/* Whether BODY, of the first frame of a connection, is meant for another node. Members know each
+ * other by the exact text of an address, so another spelling counts as another node. */
+static bool is_misdirected(struct ary_incoming *incoming, struct ary_bytes body, bool is_copy)
+{
+	const struct ary_peers_options *options = &incoming->peers->options;
+	struct ary_wire wire = {.rest = body};
+
+	if (!is_copy)
+		(void)ary_wire_text(&wire); /* the sender's name */
+	struct ary_bytes dialled = options->handler.read_dialled(wire.rest, is_copy);
+	if (dialled.size == 0 ||
+	    ary_bytes_equal(dialled, ary_bytes_of(options->names[options->self])))
+		return false;
+	report_misdirected(incoming, dialled);
+	return true;
 }
 
 /* Returns the peer index of the sender of the HELLO in WIRE. An unknown sender gets one if the
@@ -175,11 +215,13 @@ static void serve_link(struct ary_incoming *incoming, struct ary_link *link)
 	bool goes_on = read_frame(link, HELLO_BYTES_MAX, &head, &start);
 
 	ary_link_set_timeout(link, 0);
-	if (goes_on && head.kind == ARY_FRAME_COPY)
+	if (goes_on && head.kind == ARY_FRAME_COPY &&
+	    !is_misdirected(incoming, ary_buf_view(&start), true))
 		handler->serve_copy(handler->context, link, ary_buf_view(&start));
 	bool is_control = goes_on && head.kind == ARY_FRAME_CONTROL_HELLO;
 	incoming->channel = is_control ? ARY_CHANNEL_CONTROL : ARY_CHANNEL_DATA;
 	goes_on = goes_on && (is_control || head.kind == ARY_FRAME_HELLO) &&
+		  !is_misdirected(incoming, ary_buf_view(&start), false) &&
 		  handle_hello(incoming, ary_buf_view(&start));
 	while (goes_on && read_frame(link, ARY_FRAME_BYTES_MAX, &head, &start)) {
 		struct ary_frame_body body = {ary_buf_view(&start), head.size - start.size, link,

@@ -16,6 +16,9 @@
  * - A frame is dropped if it arrives, or ends, after the HELLO of the peer's next connection. Only
  *   the result of a forwarded write is kept. A frame that was whole before that HELLO may still be
  *   in its handler.
+ * - The first frame of a connection names the address that was dialled. A node with another name
+ *   closes the connection before it acts on that frame, so the sender resolves the address again.
+ *   A frame without the address, from an earlier version, is accepted.
  * - Sending never waits for the network.
  * - Each node, this one included, has a *peer index*. A node of --peers keeps its index as long as
  *   this process runs. The index of any other node is free for reuse after ary_peers_forget.
@@ -45,6 +48,9 @@ struct ary_peers_handler {
 	/* Appends the body of HELLO, the first frame of each connection to peer TO. False: no
 	 * memory. */
 	bool (*put_hello)(void *context, size_t to, struct ary_buf *out);
+	/* Returns the address that was dialled, borrowed from BODY; empty if BODY has none. BODY is
+	 * that of a HELLO, or with IS_COPY of ARY_FRAME_COPY. */
+	struct ary_bytes (*read_dialled)(struct ary_bytes body, bool is_copy);
 	/* Called when an unknown node has sent a HELLO frame with BODY. Returns whether to accept
 	 * that node as a peer, which gives it a peer index. */
 	bool (*admit)(void *context, struct ary_bytes body);

@@ -22,6 +22,7 @@ struct ary_peers {
 	size_t incoming_count;
 	uint64_t incoming_number;
 	char stranger[ARY_MEMBER_ADDRESS_BYTES]; /* the name of the last node that was refused */
+	uint64_t misdirected_due_ms; /* when a misdirected connection may be logged again */
 	bool stopping;
 };
 

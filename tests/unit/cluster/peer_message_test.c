@@ -2,16 +2,19 @@
 /* Promise: a node accepts an AppendEntries only if no entry is missing in it, and if a Jump is its
  * only entry. A peer counts as able to store a Jump only if its HELLO says so. A progress
  * report may lack the skipped seqs, and its stall ends with its leader. A node keeps each leader's
- * timelines, if they are whole. A copy's progress lasts until the next HELLO.
+ * timelines, if they are whole. A copy's progress lasts until the next HELLO. A HELLO and a request
+ * for a copy name the address that was dialled.
  *
  * ARYAVARTH_SEED: the first random message. */
 /* Tier: tsan */
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "base/diag.h"
 #include "cluster/cluster_private.h"
+#include "cluster/transport/peers_private.h"
 #include "lib/settings.h"
 #include "lib/sim/crash.h"
 #include "lib/test.h"
@@ -152,13 +155,54 @@ TEST(peer_with_an_older_shorter_handshake_counts_as_unable_to_skip_revisions)
 	assert_true(ary_cluster_put_hello(cluster, 0, &hello));
 	assert_true(ary_cluster_handle_hello(cluster, PEER, ary_buf_view(&hello)));
 	assert_false(ary_cluster_lacks(cluster, PEER, ARY_PROTOCOL_JUMP));
-	hello.size--;
+	/* Cut off the dialled address, and a byte of the protocol. */
+	hello.size -= sizeof(uint64_t) + strlen(ary_peers_name(cluster->peers, 0)) + 1;
 	assert_true(ary_cluster_handle_hello(cluster, PEER, ary_buf_view(&hello)));
 	for (; hello.size > 0; hello.size--) {
 		(void)ary_cluster_handle_hello(cluster, PEER, ary_buf_view(&hello));
 		assert_true(ary_cluster_lacks(cluster, PEER, ARY_PROTOCOL_JUMP));
 	}
 	ary_buf_release(&hello);
+}
+
+TEST(hello_names_the_dialled_address_unless_it_is_of_an_earlier_version)
+{
+	struct ary_buf hello = {0};
+
+	assert_true(ary_cluster_put_hello(cluster, 0, &hello));
+	assert_true(ary_bytes_equal(ary_cluster_read_dialled(ary_buf_view(&hello), false),
+				    ary_bytes_of(ary_peers_name(cluster->peers, 0))));
+	while (--hello.size > 0)
+		assert_int_equal(ary_cluster_read_dialled(ary_buf_view(&hello), false).size, 0);
+	ary_buf_release(&hello);
+}
+
+static _Atomic int copies;
+
+static void count_copy(void *context, struct ary_link *link, struct ary_bytes body)
+{
+	(void)context;
+	(void)link;
+	(void)body;
+	copies++;
+}
+
+/* Both addresses lead to the node itself. */
+TEST(copy_is_served_only_by_the_node_that_was_dialled)
+{
+	char other[ARY_MEMBER_ADDRESS_BYTES];
+	struct ary_error err;
+	bool has_advanced;
+	size_t peer;
+
+	assert_int_equal(ary_node_read(cluster->root, &cluster->node, NULL), ARY_OK);
+	cluster->peers->options.handler.serve_copy = count_copy;
+	snprintf(other, sizeof(other), "[%.64s]:7061", ary_peers_address(cluster->peers, 0)->host);
+	assert_int_equal(ary_peers_add(cluster->peers, other, &peer, NULL), ARY_OK);
+	assert_int_equal(ary_cluster_copy_from(cluster, peer, false, &has_advanced, &err), ARY_IO);
+	assert_int_equal(copies, 0);
+	assert_int_equal(ary_cluster_copy_from(cluster, 0, false, &has_advanced, &err), ARY_IO);
+	assert_int_equal(copies, 1);
 }
 
 static void put_pair(struct ary_buf *body, uint64_t id, uint64_t number)

@@ -2,7 +2,7 @@
 /* Promise: a node receives every frame of a peer whole, up to the size limit of frames. Replies
  * survive if a connection is renewed, and a node hears of those that are lost. Other frames that
  * the new connection overtakes are dropped. The index of a peer that has left is reused. Control
- * frames do not wait behind data. */
+ * frames do not wait behind data. A connection that is meant for another node is closed. */
 /* Tier: tsan */
 #include <stdatomic.h>
 #include <stdio.h>
@@ -40,7 +40,15 @@ enum { STAGE_NONE, STAGE_ASKED, STAGE_REPLIES, STAGE_REPLIED, STAGE_PAUSES };
 static bool make_hello(void *context, size_t to, struct ary_buf *out)
 {
 	(void)context;
-	return ary_wire_put_number(out, to);
+	(void)to;
+	return ary_wire_put_text(out, ary_bytes_of(""));
+}
+
+/* Only the frames that a test makes by hand have an address. */
+static struct ary_bytes read_dialled(struct ary_bytes body, bool is_copy)
+{
+	(void)is_copy;
+	return ary_wire_text(&(struct ary_wire){.rest = body});
 }
 
 static bool welcome(void *context, struct ary_bytes body)
@@ -121,7 +129,7 @@ static struct ary_peers_options options_of(struct node *node, size_t self)
 	struct ary_peers_options options = {
 		.count = NODES,
 		.self = self,
-		.handler = {node, make_hello, welcome, take, copy, lost, forget},
+		.handler = {node, make_hello, read_dialled, welcome, take, copy, lost, forget},
 	};
 	unsigned id = (unsigned)getpid();
 
@@ -413,6 +421,46 @@ TEST(newest_connection_of_a_peer_replaces_the_earlier_one)
 	assert_true(ary_peers_has_incoming(node.peers, 0));
 	for (int i = 0; i < 2; i++)
 		ary_link_close(links[i]);
+	ary_peers_stop(node.peers);
+}
+
+/* Connects as node 0, with a HELLO of KIND that names the address DIALLED. */
+static struct ary_link *dial(const struct ary_peers_options *options, enum ary_frame_kind kind,
+			     const char *dialled)
+{
+	struct ary_link *link = connect_by_hand(options);
+	struct ary_buf frame = {0};
+	size_t begin;
+
+	assert_true(ary_frame_begin(&frame, kind, &begin) &&
+		    ary_wire_put_text(&frame, ary_bytes_of(options->names[0])) &&
+		    ary_wire_put_text(&frame, ary_bytes_of(dialled)));
+	ary_frame_end(&frame, begin);
+	assert_int_equal(ary_link_send(link, frame.data, frame.size, NULL), ARY_OK);
+	ary_buf_release(&frame);
+	return link;
+}
+
+TEST(connection_for_another_address_is_closed_and_replaces_no_other)
+{
+	static const enum ary_frame_kind kinds[] = {ARY_FRAME_HELLO, ARY_FRAME_CONTROL_HELLO};
+	struct node node = {.stage = STAGE_NONE};
+	const struct ary_peers_options options = options_of(&node, 1);
+	uint8_t byte;
+
+	start(&node, 1);
+	for (size_t i = 0; i < sizeof(kinds) / sizeof(*kinds); i++) {
+		struct ary_link *right = dial(&options, kinds[i], options.names[1]);
+		wait_for(&node.hellos, i + 1);
+		struct ary_link *wrong = dial(&options, kinds[i], "other.test:7062");
+		ary_link_set_timeout(wrong, TRIES_MAX * PAUSE_MS);
+		assert_int_equal(ary_link_receive(wrong, &byte, 1, NULL), ARY_IO);
+		assert_int_equal(atomic_load(&node.hellos), i + 1);
+		send_by_hand(right, ARY_FRAME_LOST, "");
+		wait_for(&node.losses, i + 1);
+		ary_link_close(wrong);
+		ary_link_close(right);
+	}
 	ary_peers_stop(node.peers);
 }
 
