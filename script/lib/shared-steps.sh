@@ -48,6 +48,24 @@ compare_in_boxes() {
 			"$root"/build/release-{a52d0da0,35a7331b}/aryavarth
 }
 
+# may_skip COMMAND...: runs a test that exits with 77 where the host lacks what it needs.
+may_skip() {
+	"$@" || (($? == 77))
+}
+
+# fill_unequal_boxes ARGUMENTS...: runs the test `unequal` with each of these lists of arguments.
+fill_unequal_boxes() (
+	passed=0 failed=0
+	need_packages e2fsprogs && build_program || exit
+	export ARYAVARTH=$root/build/test/aryavarth
+	for list; do
+		read -ra words <<<"$list"
+		check "unequal $list" may_skip in_memory "$root/tests/cluster/unequal" "${words[@]}"
+	done
+	printf '%d passed, %d failed\n' "$passed" "$failed"
+	((failed == 0))
+)
+
 # Upgrades clusters of each commit in ARYAVARTH_RELEASE while clients write. The shards of 3133ebc
 # lack shard IDs and the entry Jump, and have tests of their own. Every later release has backup
 # folders, which both versions must read and continue.

@@ -42,9 +42,13 @@ class Client(threading.Thread):
         self.stopping = threading.Event()
         self.connection = None
 
-    def run(self):
+    def reach_server(self):
+        """Returns the host and port at which this thread finds its server."""
         enter(self.machine.namespace)
-        self.connection = http.client.HTTPConnection("127.0.0.1", HTTP_PORT,
+        return "127.0.0.1", HTTP_PORT
+
+    def run(self):
+        self.connection = http.client.HTTPConnection(*self.reach_server(),
                                                      timeout=self.chance.choice(self.timeouts))
         try:
             while not self.stopping.is_set():
