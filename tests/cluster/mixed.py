@@ -1,6 +1,9 @@
 # SPDX-License-Identifier: MIT
-"""Increments and patches in a cluster in which only some nodes know them. The leader computes them,
-so an old leader means 503 `leader-too-old`. An old follower replicates them as any other write."""
+"""Requests that a follower forwards to a leader of another version.
+
+The leader computes increments and patches, so an old leader means 503 `leader-too-old`. An old
+follower replicates them as any other write. Prefix deletes and the renewals of locks work under
+either leader."""
 import json
 import subprocess
 
@@ -10,6 +13,10 @@ from network import command_in
 PATIENCE_SECONDS = 120
 COUNTER = "/keys/mixed/counter"
 DOCUMENT = "/keys/mixed/document"
+# More than a prefix delete removes in one step.
+DOOMED_KEYS = 2500
+# A lock is renewed after a third of this. The rest covers restarts and elections.
+LOCK_SECONDS = 18
 
 
 class Failure(Exception):
@@ -98,3 +105,67 @@ def check_updates(machines, program, let_lead):
           "`cluster lead`" if is_transferred else "an election", flush=True)
     transfer_leadership(leader, program)
     let_lead(leader)
+
+
+def check_prefix_delete(machines, follower):
+    """A prefix delete at FOLLOWER removes exactly its keys on all MACHINES, and counts them. After
+    a failure, as in an election, nobody knows how many are left to count."""
+    keys = [f"doomed/{i}" for i in range(DOOMED_KEYS)] + ["doomed", "doomed0"]
+    batch = json.dumps([{"cmd": "Set", "key": key, "value": "1"} for key in keys])
+
+    def has_worked():
+        if follower.ask("/changes", PATIENCE_SECONDS, "POST", batch)[0] != 200:
+            return False
+        status, _, body = follower.ask("/keys?prefix=doomed/", PATIENCE_SECONDS, "DELETE")
+        if status not in (500, 503) and (status, body.strip()) != (
+                200, b'{"deleted":%d}' % DOOMED_KEYS):
+            raise Failure(f"machine {follower.number}: a prefix delete of {DOOMED_KEYS} keys gives "
+                          f"{status} {body[:300]}")
+        return status == 200
+
+    if not wait_until(has_worked, PATIENCE_SECONDS):
+        raise Failure(f"machine {follower.number}: no prefix delete succeeds")
+    for machine in machines:
+        if not wait_until(lambda: machine.ask("/keys?prefix=doomed", fields={
+                "Accept": "text/plain"})[2].split() == [b"doomed", b"doomed0"], PATIENCE_SECONDS):
+            raise Failure(f"machine {machine.number} has the wrong keys after a prefix delete")
+
+
+def has_locks(program):
+    return subprocess.run([program, "lock", "--help"], capture_output=True,
+                          check=False).returncode == 0
+
+
+class LockedJob:
+    """A job under `aryavarth lock` of PROGRAM, which knows only the server of MACHINE."""
+
+    def __init__(self, machine, program):
+        self.machine, self.key = machine, f"job{machine.number}"
+        command = command_in(machine.namespace, program, "lock", "--server", machine.url, "--ttl",
+                             str(LOCK_SECONDS), self.key, "--", "cat")
+        self.process = subprocess.Popen(command, pass_fds=[machine.namespace], text=True,
+                                        stdin=subprocess.PIPE, stderr=subprocess.PIPE)
+
+    def fail(self, message):
+        raise Failure(f"the locked job at machine {self.machine.number} has ended with "
+                      f"{self.process.returncode}: {message.strip()}")
+
+    def revision(self):
+        """Of the lock's last renewal."""
+        def read():
+            if self.process.poll() is not None:
+                self.fail(self.process.communicate()[1])
+            status, fields, _ = self.machine.ask(f"/keys/{self.key}.lock")
+            tags.append(fields.get("ETag"))
+            return status == 200
+        tags = []
+        if not wait_until(read, PATIENCE_SECONDS):
+            raise Failure(f"machine {self.machine.number} shows no lock of its job")
+        return tags[-1]
+
+    def finish(self):
+        """The job ends with its input, and the lock is released."""
+        message = self.process.communicate(timeout=PATIENCE_SECONDS)[1]
+        if self.process.returncode != 0:
+            self.fail(message)
+        expect(self.machine, "GET", f"/keys/{self.key}.lock", 404)
