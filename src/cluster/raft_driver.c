@@ -469,6 +469,8 @@ static enum ary_status await_group(struct ary_cluster *cluster, struct ary_error
 		    now >= ary_max_u64(synced_ms, atomic_load(&cluster->uncommitted_ms)) +
 				    timeout_ms)
 			break;
+		if (now >= synced_ms + ARY_STALL_MS && ary_room_of_quorum(cluster).entry_bytes == 0)
+			break;
 		/* On a slow link, a group takes so long that peers come and go meanwhile. */
 		if (now >= synced_ms + cluster->options.heartbeat_ms) {
 			ary_cluster_publish(cluster);
@@ -506,9 +508,16 @@ static enum ary_status wait_for_quorum(void *context, struct ary_error *err)
 	}
 	ary_cluster_publish(cluster);
 	ary_replicator_wake(store_of(cluster));
-	return ary_fail(err, ARY_UNCERTAIN,
-			"no quorum acknowledged the write in time, or the leader has changed; the "
-			"write may or may not be stored");
+	if (ary_room_of_quorum(cluster).entry_bytes > 0)
+		return ary_fail(
+			err, ARY_UNCERTAIN,
+			"no quorum acknowledged the write in time, or the leader has changed; "
+			"the write may or may not be stored");
+	(void)ary_fail(err, ARY_UNCERTAIN,
+		       "no quorum had room for the write; it may be stored later");
+	ary_room_explain_refusal(cluster, (struct ary_room_need){.level = ARY_ROOM_FOR_DELETES},
+				 false, err);
+	return ARY_UNCERTAIN;
 }
 
 static void end_upload(void *context, const struct ary_upload *upload)

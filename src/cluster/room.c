@@ -17,6 +17,8 @@ enum {
 	REPORT_DIVISOR = 8,
 	/* With less room, it also reports when it has applied entries, as deletes give it room. */
 	SHORT_BYTES = 2 << 20,
+	/* Less dead data is not worth a compaction before a copy. */
+	DEAD_BYTES_MIN = 256 << 10,
 };
 
 static struct ary_store *store_of(const struct ary_cluster *cluster)
@@ -95,6 +97,23 @@ struct ary_room_report ary_room_report_of(struct ary_cluster *cluster, uint64_t 
 	}
 	ary_mutex_unlock(&cluster->lock);
 	return report;
+}
+
+/* The receiver replays the whole copy. So it holds the deleted keys too, until their tombstones. */
+bool ary_room_needs_compaction(struct ary_cluster *cluster, struct ary_store *store, uint64_t id)
+{
+	const struct ary_room_report receiver = ary_room_report_of(cluster, id);
+	struct ary_stats stats;
+
+	ary_store_stats(store, &stats);
+	uint64_t dead_bytes = ary_less_u64(stats.log_bytes, stats.live_bytes);
+	const struct ary_room copy = {
+		.live_bytes = stats.log_bytes,
+		.keys_bytes = stats.memory_keys_bytes +
+			      ary_min_u64(stats.stale_bytes, ary_capacity_tombstone_bytes(store)),
+	};
+	return receiver.id != 0 && dead_bytes > DEAD_BYTES_MIN &&
+	       ary_room_policy_fit_copy(&receiver.room, &copy) != ARY_ROOM_NO_STOP;
 }
 
 /* ---- The voters ---- */
@@ -282,6 +301,10 @@ static void measure(struct ary_cluster *cluster)
 	struct ary_store *store = store_of(cluster);
 	struct ary_room room = ary_capacity_measure(store);
 
+	if (room.stop == ARY_ROOM_NO_STOP || room.seq != state->own.seq)
+		state->stopped_ms = 0;
+	else if (state->stopped_ms == 0)
+		state->stopped_ms = ary_cluster_now_ms(cluster);
 	room.stop = find_stop(cluster, &room);
 	if (room.stop == ARY_ROOM_STOP_MEMORY && state->own.stop != room.stop)
 		ary_diag(ARY_DIAG_ERROR, "replication_stopped",
@@ -314,9 +337,12 @@ void ary_room_update(struct ary_cluster *cluster)
 
 struct ary_quorum_room ary_room_of_quorum(void *context)
 {
+	struct ary_cluster *cluster = context;
 	struct voters voters;
 
-	find_voters(context, 0, &voters);
+	if (!cluster->view.is_leader)
+		return ARY_QUORUM_ROOM_UNLIMITED;
+	find_voters(cluster, 0, &voters);
 	return voters.self != SIZE_MAX ? ary_room_policy_admit(&voters.rooms, voters.self)
 				       : ARY_QUORUM_ROOM_UNLIMITED;
 }
@@ -382,7 +408,8 @@ bool ary_room_wants_copy(struct ary_cluster *cluster, uint64_t leader, bool is_n
 {
 	struct ary_room_state *state = &cluster->room;
 
-	if (!is_needed && state->own.stop == ARY_ROOM_NO_STOP)
+	if (!is_needed && (state->stopped_ms == 0 ||
+			   state->measured_ms < state->stopped_ms + ARY_COPY_STOPPED_MS))
 		return false;
 	const struct ary_room_report report = ary_room_report_of(cluster, leader);
 	if (report.id == 0)

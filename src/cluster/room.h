@@ -12,6 +12,7 @@
 #include "store/core/room.h"
 
 struct ary_cluster;
+struct ary_store;
 
 /* A node's last report. */
 struct ary_room_report {
@@ -26,7 +27,8 @@ struct ary_room_state {
 	uint64_t measured_ms;
 	uint64_t measured_seq;
 	uint64_t measured_bytes;
-	bool is_outdated; /* by a refusal */
+	bool is_outdated;    /* by a refusal */
+	uint64_t stopped_ms; /* since when the store refuses the leader's entries; 0: it does not */
 	/* This node's last entry when it learned that it needs a copy; 0: it needs none. */
 	uint64_t stranded_seq;
 	/* The last write that this leader had no room for, and when that was. */
@@ -48,6 +50,10 @@ bool ary_room_handle_report(struct ary_cluster *cluster, size_t from, struct ary
 /* Returns the last report of the node ID, however old. Its `id` is 0 if there is none. Threads:
  * any. */
 struct ary_room_report ary_room_report_of(struct ary_cluster *cluster, uint64_t id);
+
+/* Whether STORE, as it is, is too large to be copied by the node ID, and has stale data that a
+ * compaction could drop. Threads: any. */
+bool ary_room_needs_compaction(struct ary_cluster *cluster, struct ary_store *store, uint64_t id);
 
 /* These are the callbacks `quorum_room` and `explain_refusal` of struct ary_replicator. */
 struct ary_quorum_room ary_room_of_quorum(void *context);

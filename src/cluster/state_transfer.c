@@ -117,9 +117,14 @@ static bool should_compact(const struct sender *sender)
 	       stats.stale_bytes > STALE_FACTOR * stats.live_bytes + STALE_BYTES_MIN;
 }
 
+static bool is_too_large(const struct sender *sender)
+{
+	return ary_room_needs_compaction(sender->cluster, sender->store, sender->request.id);
+}
+
 /* Drops the stale values that were spared for the receiver, or for the member that it replaces. If
  * the compaction fails, the copy is only larger. */
-static enum ary_status compact(struct sender *sender)
+static enum ary_status compact(struct sender *sender, bool is_full)
 {
 	struct ary_cluster *cluster = sender->cluster;
 	struct ary_compaction_report report;
@@ -128,7 +133,7 @@ static enum ary_status compact(struct sender *sender)
 	ary_mutex_lock(&cluster->lock);
 	cluster->unspared_id = sender->request.id;
 	ary_mutex_unlock(&cluster->lock);
-	uint64_t run = ary_store_compact_start(sender->store, false);
+	uint64_t run = ary_store_compact_start(sender->store, is_full);
 	while (status == ARY_OK && !ary_store_is_hung(sender->store) &&
 	       ary_store_compaction_find(sender->store, run, &report) &&
 	       report.state == ARY_COMPACTION_RUNNING) {
@@ -149,8 +154,10 @@ static enum ary_status send_store(struct sender *sender)
 	uint64_t coming;
 	enum ary_status status = keep_alive(sender);
 
-	if (status == ARY_OK && should_compact(sender))
-		status = compact(sender);
+	if (status == ARY_OK && (should_compact(sender) || is_too_large(sender)))
+		status = compact(sender, false);
+	if (status == ARY_OK && is_too_large(sender))
+		status = compact(sender, true);
 	if (status == ARY_OK && request->has_data)
 		status = verify_segments(sender);
 	if (status == ARY_OK && request->kept_from > 0)

@@ -62,7 +62,7 @@ enum {
 	/* How long the commit index waits for the next group, which would carry it for free. */
 	ARY_ANNOUNCE_MS = 2,
 	/* How long an entry waits for a quorum while no voter makes progress. The limit is needed
-	 * because a follower with a full disk answers heartbeats, but stores nothing. */
+	 * because a follower may answer heartbeats, but store nothing. */
 	ARY_QUORUM_TIMEOUT_MS = 10000,
 	/* The least time between resends to a follower that reports a full disk. */
 	ARY_FULL_BACKOFF_MS = 5000,
@@ -103,7 +103,8 @@ enum {
 	/* A follower counts as unresponsive, perhaps paused, after a silence of both lengths. */
 	ARY_SILENT_FOLLOWER_ELECTIONS = 2,
 	ARY_SILENT_FOLLOWER_MS_MIN = 2000,
-	/* A write that waits longer than this for a quorum is reported as a stall. */
+	/* A write that waits longer than this for a quorum is reported as a stall. It ends
+	 * then if no quorum has room for it. */
 	ARY_STALL_MS = 2000,
 	/* A node counts as cut off after both of these times. */
 	ARY_CUT_OFF_ELECTIONS = 10,
@@ -128,6 +129,8 @@ enum {
 	ARY_COPY_LEADER_ELECTIONS = 4,
 	/* An unfinished copy waits this long for its sender while another member is connected. */
 	ARY_COPY_RESUME_MS_MAX = 5000,
+	/* A full follower waits this long before a copy, as its disk may still be filling. */
+	ARY_COPY_STOPPED_MS = 2000,
 	/* A copy fails if the other node is silent for this long. */
 	ARY_COPY_SILENCE_MS_MAX = 30000,
 };

@@ -60,50 +60,20 @@ static bool has_clock_skew(const struct ary_cluster_state *state)
 	return peer < state->count;
 }
 
-static bool has_room_report(const struct ary_cluster_state *state)
-{
-	size_t peer = 0;
-
-	while (peer < state->count && !state->members[peer].room.is_known)
-		peer++;
-	return peer < state->count;
-}
-
-/* The columns after `connected`. The clocks appear only if they differ, and so do the versions. */
-struct columns {
-	bool has_clocks;
-	bool has_versions;
-	bool has_room;
-};
-
-/* Prints BYTES as a column, in MiB. Rounds up, so that 0 means none. */
-static void print_mib(bool is_known, uint64_t bytes)
-{
-	if (!is_known || bytes == UINT64_MAX)
-		printf("  %15s", "-");
-	else
-		printf("  %15" PRIu64,
-		       bytes < ARY_ROOM_SHORT_BYTES ? 0 : (bytes - 1) / ARY_MIB + 1);
-}
-
-static void print_last_columns(const struct ary_cluster_state *state, size_t peer,
-			       struct columns columns)
+/* Prints the last columns of PEER's row. The clock column appears only if the nodes' clocks differ,
+ * and the version column only if their versions do. */
+static void print_last_columns(const struct ary_cluster_state *state, size_t peer, bool has_clocks,
+			       bool has_mixed_versions)
 {
 	const struct ary_cluster_member *member = &state->members[peer];
-	bool has_more = columns.has_clocks || columns.has_versions || columns.has_room;
 
-	printf("  %-*s", has_more ? 9 : 0, connection_of(state, peer));
-	if (columns.has_clocks && member->has_clock)
+	printf("  %-*s", has_clocks || has_mixed_versions ? 9 : 0, connection_of(state, peer));
+	if (has_clocks && member->has_clock)
 		printf("  %+12.3f", (double)member->ahead_ms / 1000);
-	else if (columns.has_clocks)
+	else if (has_clocks)
 		printf("  %12s", "-");
-	if (columns.has_versions)
-		printf("  %-*s", columns.has_room ? 7 : 0,
-		       *member->version != '\0' ? member->version : "-");
-	if (columns.has_room) {
-		print_mib(member->room.is_known, member->room.disk_bytes);
-		print_mib(member->room.is_known, member->room.memory_bytes);
-	}
+	if (has_mixed_versions)
+		printf("  %s", *member->version != '\0' ? member->version : "-");
 	putchar('\n');
 }
 
@@ -111,24 +81,49 @@ static void print_last_columns(const struct ary_cluster_state *state, size_t pee
 static void print_table(const struct ary_cluster_state *state, struct ary_bytes removed)
 {
 	int width = (int)strlen("address");
-	const struct columns columns = {has_clock_skew(state), has_version_skew(state),
-					has_room_report(state)};
+	bool is_mixed = has_version_skew(state);
+	bool has_clocks = has_clock_skew(state);
 
 	for (size_t peer = 0; peer < state->count; peer++) {
 		int size = (int)strlen(state->members[peer].address);
 
 		width = size > width ? size : width;
 	}
-	printf("%-*s  %-8s  %12s  %8s  connected%s%s%s\n", width, "address", "role", "seq", "lag",
-	       columns.has_clocks ? "   clock ahead" : "", columns.has_versions ? "  version" : "",
-	       columns.has_room ? "    disk room MiB  memory room MiB" : "");
+	printf("%-*s  %-8s  %12s  %8s  connected%s%s\n", width, "address", "role", "seq", "lag",
+	       has_clocks ? "   clock ahead" : "", is_mixed ? "  version" : "");
 	for (size_t peer = 0; peer < state->count; peer++) {
 		const struct ary_cluster_member *member = &state->members[peer];
 
 		printf("%-*s  %-8s", width, member->address, ary_report_role(state, peer, removed));
 		print_number(12, member->seq > 0 ? (int64_t)member->seq : -1);
 		print_number(8, ary_report_lag(state, peer));
-		print_last_columns(state, peer, columns);
+		print_last_columns(state, peer, has_clocks, is_mixed);
+	}
+}
+
+/* Rounds up, so that 0 means none. */
+static uint64_t room_mib(uint64_t bytes)
+{
+	return bytes < ARY_ROOM_SHORT_BYTES ? 0 : (bytes - 1) / ARY_MIB + 1;
+}
+
+/* The rooms are no columns, because scripts match the ends of the table's rows. */
+static void print_rooms(const struct ary_cluster_state *state)
+{
+	const char *separator = "\n";
+
+	for (size_t peer = 0; peer < state->count; peer++) {
+		const struct ary_member_room *room = &state->members[peer].room;
+
+		if (!room->is_known)
+			continue;
+		printf("%sroom at %s: %" PRIu64 " MiB on disk, ", separator,
+		       state->members[peer].address, room_mib(room->disk_bytes));
+		if (room->memory_bytes == UINT64_MAX)
+			puts("no memory limit");
+		else
+			printf("%" PRIu64 " MiB in memory\n", room_mib(room->memory_bytes));
+		separator = "";
 	}
 }
 
@@ -264,6 +259,7 @@ static enum ary_exit show(const struct ary_config *config, const struct ary_tran
 		ary_console_write(ary_buf_view(&transfer->body));
 	else
 		print_table(&state, ary_bytes_of(has_removed ? config->arguments[1] : ""));
+	print_rooms(&state);
 	if (config->cluster_check)
 		return report_problems(&state, true) ? ARY_EXIT_MISS : ARY_EXIT_OK;
 	if (!config->cluster_json)

@@ -33,8 +33,8 @@ static enum ary_status check_values(struct ary_store *store, uint64_t bytes, uin
 		return ary_replicator_explain_refusal(store, need, true, err);
 	if (ary_max_u64(need.disk_bytes, ARY_ROOM_SHORT_BYTES) <= quorum->value_bytes)
 		return ARY_OK;
-	(void)ary_fail(err, ARY_NO_SPACE, "no quorum has room for this write%s",
-		       quorum->entry_bytes > 0 ? ", but deletes are accepted" : "");
+	(void)ary_fail(err, ARY_NO_SPACE, "no quorum has room for this write, %s",
+		       quorum->entry_bytes > 0 ? "but deletes are accepted" : "nor for deletes");
 	return ary_replicator_explain_refusal(store, need, false, err);
 }
 
@@ -59,4 +59,11 @@ enum ary_status ary_disk_check_batch(struct ary_store *store, struct ary_write *
 			bytes += write->key.size + RECORD_BYTES;
 	}
 	return check_deletes(store, bytes, &first->error);
+}
+
+bool ary_disk_check_blocks(struct ary_store *store, struct ary_error *err)
+{
+	store->committer.quorum = ary_replicator_quorum_room(store);
+	return store->committer.quorum.entry_bytes == 0 &&
+	       check_deletes(store, RECORD_BYTES, err) != ARY_OK;
 }

@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "store/commit/append.h"
+#include "store/commit/disk_check.h"
 #include "store/commit/expire.h"
 #include "store/commit/key_memory.h"
 #include "store/commit/pending_private.h"
@@ -329,6 +330,10 @@ static bool commit(struct ary_store *store, struct ary_write *writes)
 		atomic_load(&store->read_only) ? ary_store_check_writable(store, &err) : ARY_OK;
 	if (status == ARY_OK)
 		status = ary_replicator_check_leader(store, &err);
+	if (status == ARY_NOT_LEADER && writes != NULL && ary_disk_check_blocks(store, &err)) {
+		fail_all(writes, &err);
+		return true;
+	}
 	if (status == ARY_OK && writes != NULL)
 		status = release_clock(store, &err);
 	if (status == ARY_OK && atomic_load(&store->wants_sharding)) {

@@ -277,6 +277,7 @@ static void finish_report_locked(struct ary_store *store, const struct ary_segme
 	report->logs_after = sum->segments;
 	report->bytes_after = sum->bytes;
 	compactor->ended_ns = ary_monotonic_ns(store->options.env);
+	compactor->ended_capacity_bytes = ary_space_capacity_bytes(store);
 }
 
 /* Removes and returns the requests that the finished run answers. After a cancel, these are the

@@ -33,9 +33,10 @@ struct ary_compactor {
 	/* Reports of earlier runs: a ring buffer, indexed by run number. NULL: no earlier run, or
 	 * no memory. */
 	struct ary_compaction_report *old_reports;
-	uint64_t started_seq; /* the last seq when the current run began */
-	uint64_t started_ns;  /* when the current run began */
-	uint64_t ended_ns;    /* when the last run ended */
+	uint64_t started_seq;	       /* the last seq when the current run began */
+	uint64_t started_ns;	       /* when the current run began */
+	uint64_t ended_ns;	       /* when the last run ended */
+	uint64_t ended_capacity_bytes; /* the capacity of the disk then */
 	/* see ary_compactor_constrain */
 	_Atomic uint64_t merge_bytes_max;
 	_Atomic enum ary_space_level directory_level;

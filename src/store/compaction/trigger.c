@@ -59,7 +59,8 @@ static bool is_enabled(struct ary_store *store)
 }
 
 /* Whether the last run has failed lately. After a lack of space or a cancel, an urgent run waits
- * only if the last one was urgent too, and in vain. */
+ * only if the last one was urgent too, and in vain. None waits once another program has freed the
+ * space that it lacked. */
 static bool backs_off(struct ary_store *store, bool is_urgent)
 {
 	struct ary_compactor *compactor = store->compactor;
@@ -67,7 +68,11 @@ static bool backs_off(struct ary_store *store, bool is_urgent)
 	ary_mutex_lock(&compactor->lock);
 	enum ary_status status = compactor->report.status;
 	bool is_recent = now_ns < compactor->ended_ns + RETRY_NS;
+	bool has_grown = ary_space_capacity_bytes(store) >
+			 compactor->ended_capacity_bytes + ary_space_reserve_bytes(store) / 2;
 	ary_mutex_unlock(&compactor->lock);
+	if (status == ARY_NO_SPACE && has_grown)
+		return false;
 	if (is_urgent && (status == ARY_OK || status == ARY_NO_SPACE || status == ARY_CANCELLED))
 		return is_recent && compactor->futile_level == ARY_SPACE_STALLED;
 	return is_recent && status != ARY_OK;

@@ -44,3 +44,14 @@ uint64_t ary_capacity_bytes_after(const struct ary_store *store, uint64_t seq)
 	}
 	return bytes;
 }
+
+uint64_t ary_capacity_tombstone_bytes(struct ary_store *store)
+{
+	struct ary_segment_table *table = &store->segments;
+	uint64_t bytes = 0;
+	ary_rwlock_read(&table->lock);
+	for (size_t i = 0; i < table->count; i++)
+		bytes += atomic_load(&table->ordered[i]->tombstone_bytes);
+	ary_rwlock_unlock(&table->lock);
+	return bytes;
+}

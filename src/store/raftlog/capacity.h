@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* How many more entries a node can hold (store/core/room.h).
  *
- * Threads: the commit thread. */
+ * Threads: the commit thread, except where a function says otherwise. */
 #ifndef ARY_STORE_RAFTLOG_CAPACITY_H
 #define ARY_STORE_RAFTLOG_CAPACITY_H
 
@@ -15,5 +15,8 @@ bool ary_capacity_admit(struct ary_store *store, struct ary_bytes lines);
 
 /* Estimates the size of the committed entries after SEQ, which is not below the log's base. */
 uint64_t ary_capacity_bytes_after(const struct ary_store *store, uint64_t seq);
+
+/* Returns the size of all Rm and Expire records in the log. Threads: any. */
+uint64_t ary_capacity_tombstone_bytes(struct ary_store *store);
 
 #endif

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: if a majority of the nodes have full disks, a write does not hang: its outcome is
-# reported as unknown. The nodes name the cause in their logs and probes, and recover by themselves
-# when there is space.
+# Promise: if most followers have full disks, writes get 507, which names those nodes. A leader with
+# a full disk transfers leadership while a quorum has room, and no write fails for that. If all
+# disks are full, the leader stays. The nodes recover by themselves when there is space.
 # Skipped (77) where nothing can be mounted.
 # Tier: tsan_soak
 
@@ -15,7 +15,7 @@
 # shellcheck disable=SC2154 # set by shell.sh and cluster.sh
 
 mount_stores 40m
-# A node with a full disk cannot become the leader, so no election may start.
+# The test counts the elections.
 start_all --disk-reserve-bytes 4MiB --peer-election-ms 3000
 find_roles
 check "a write succeeds" ask_retrying 201 -X PUT --data-binary 1 "$lead_url/keys/one"
@@ -35,46 +35,65 @@ expect 0 cluster --server "$lead_url"
 assert_stderr "the disk of .*707$follower is full"
 assert_stderr 'nothing can be written'
 expect 1 cluster --check --server "$lead_url"
-check "a write gets 500 and does not hang" \
-	ask_retrying 500 -m 30 -X PUT --data-binary 2 "$lead_url/keys/two"
-check "the problem is outcome-unknown" grep -q outcome-unknown "$work/body"
-check "a node says that its disk is full" grep -q event=disk_full "$work/log$follower"
-check "the leader is not ready without a quorum" \
-	wait_for not_ready "$lead_url" 'no quorum acknowledges writes'
+check "a write gets 507" ask_retrying 507 -X PUT --data-binary 2 "$follow_url/keys/two"
+check "the problem names the nodes" has body no-space "full disks:.*707$follower" "707$other"
+check "a delete gets 507 too" ask_retrying 507 -X DELETE "$lead_url/keys/one"
+check "the leader logs the cause" wait_for grep -q "quorum_full.*707$other" "$work/log$leader"
 check "the full follower is not ready" wait_for not_ready "$follow_url" "this node's disk is full"
-curl -s -m 30 -o "$work/body" -X PUT --data-binary 3 "$follow_url/keys/two"
-check "a refused write names the same reason" has body 'no-leader' 'no quorum acknowledges writes'
-check "reads still work" ask_retrying 200 "$lead_url/keys/one?consistency=stale"
+check "reads still work" ask_retrying 200 "$lead_url/keys/one"
 
-rm "$work/store$follower/filler" "$work/store$other/filler"
-check "the write is stored when there is space" wait_for has_value "$leader" two 2
-check "a new write succeeds" ask_retrying 201 -X PUT --data-binary 3 "$lead_url/keys/three"
-check "the node says that it has space" \
-	wait_for grep -q event=disk_has_room "$work/log$follower"
+# The followers have only their reserves.
+for number in $follower $other; do
+	truncate -s -3M "$work/store$number/filler"
+done
+for url in "$lead_url" "$follow_url"; do
+	check "$url names the nodes without room" \
+		wait_for not_ready "$url" "no quorum has room for values; full disks: .*707$other"
+done
+check "a value gets 507" ask_retrying 507 -X PUT --data-binary 2 "$lead_url/keys/two"
+check "a delete works" ask_retrying 204 -X DELETE "$follow_url/keys/one"
+expect 1 cluster --check --server "$follow_url"
+assert_stderr 'no quorum has room for values'
+check "the table has the room" has out "^room at $host:707$other: 0 MiB on disk" \
+	"^room at $host:707$leader: 3[0-9] MiB on disk"
+ask 200 "$lead_url/cluster"
+check "/cluster has no room unasked" [ "$(count '"room"' "$work/body")" -eq 0 ]
+ask 200 "$lead_url/cluster?room"
+check "/cluster has the room on request" has body '"room":{"disk_bytes":0,'
 
-check "the leader is ready" wait_for are_ready "$leader"
-check "the follower is ready" wait_for are_ready "$follower"
+# All disks are full.
+fill_disk "$work/store$leader/filler"
+check "the full leader is not ready" wait_for not_ready "$lead_url" 'disk is full'
+# The followers can still take deletes, so one of them becomes the leader.
+has_yielded() {
+	grep -q event=leader_lacks_room "$work/log$1"
+}
+check "the leader yields to nodes that can delete" wait_for has_yielded "$leader"
+full=$leader
+check "a value gets 507" wait_for ask_retrying 507 -X PUT --data-binary 2 "$lead_url/keys/two"
+find_roles
+check "the problem names the leader" has body "707$leader (the leader)"
+check "a follower names the leader's full disk" wait_for not_ready \
+	"$(url_of $((6 - leader - full)))" "disk of the leader, .*707$leader, is full"
+check "the new leader stays" [ "$(count event=leader_lacks_room "$work/log$leader")" -eq 0 ]
+rm "$work"/store?/filler
+check "a write succeeds" wait_for ask_retrying 201 -X PUT --data-binary 3 "$lead_url/keys/three"
+await_health
+find_roles
 
 # Only the leader's disk is full.
 fill_disk "$work/store$leader/filler"
-# A node looks at its space some times a second, and until then a short value may find room.
-check "the full leader is not ready" wait_for not_ready "$lead_url" 'disk is full'
-check "a write gets 507" ask_retrying 507 -X PUT --data-binary 4 "$follow_url/keys/four"
-check "a follower names the leader's full disk" \
-	wait_for not_ready "$follow_url" "disk of the leader, .*707$leader, is full"
+head -c 100000 /dev/zero | tr '\0' x >"$work/value"
+ask 201 -T "$work/value" "$follow_url/keys/four"
+check "the leader has yielded" has_yielded "$leader"
+check "the nodes with room are ready" wait_for are_ready "$follower" "$other"
+is_no_successor() {
+	"$aryavarth" cluster lead "$host:707$leader" --server "$follow_url" 2>&1 |
+		grep -q 'is full, while a quorum has room'
+}
+check "the full node cannot be made the leader" wait_for is_no_successor
 rm "$work/store$leader/filler"
-check "a write succeeds once the leader has space" \
-	wait_for ask_retrying 201 -X PUT --data-binary 4 "$follow_url/keys/four"
-check "the follower is ready again" wait_for are_ready "$follower"
-
-# A leadership transfer is the other way out for a full leader.
-fill_disk "$work/store$leader/filler"
-check "the leader is full again" wait_for not_ready "$lead_url" 'disk is full'
-transfer_leadership "$other" "$follow_url"
-check "the new leader accepts a write" \
-	ask_retrying 201 -X PUT --data-binary 5 "$follow_url/keys/five"
-rm "$work/store$leader/filler"
-check "the former leader catches up" wait_for has_value "$leader" five 5
+check "the former leader catches up" wait_for has_file "$leader" four value
 await_health
 find_roles
 

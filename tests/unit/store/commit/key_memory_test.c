@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: at the memory limit only new keys are refused, until keys are deleted. TTLs and locks
  * have a margin, which ends too. Replay is never refused, and a cache evicts instead. The same
- * holds for a limit that changes, and for the pressure of other programs, which evicts nothing. */
+ * holds for a limit that changes, and for the pressure of other programs, which evicts nothing.
+ * A follower refuses only entries that add memory, and only near the kernel's limit. */
 /* Tier: tsan */
 #include <stdio.h>
 
@@ -10,6 +11,8 @@
 #include "lib/store/import.h"
 #include "lib/test.h"
 #include "log/lock_mark.h"
+#include "store/commit/commit.h"
+#include "store/commit/key_memory.h"
 
 enum { LIMIT = 1 << 20, KEYS_BYTES = LIMIT / 2, MARGIN = LIMIT / 64, WRITES_MAX = 3000 };
 enum { KEY_BYTES = 400, HOUR_MS = 3600000 };
@@ -30,6 +33,7 @@ static int teardown(void **state)
 	(void)state;
 	store_test_end(&test);
 	ary_memory_set_keys_ceiling(UINT64_MAX);
+	ary_memory_set_kernel_limit(0);
 	ary_memory_set_limit(0, 0);
 	return 0;
 }
@@ -233,4 +237,54 @@ TEST(pressure_of_other_programs_evicts_nothing_from_a_cache)
 	test.options.cache_bytes = 1 << 30;
 	test.options.history_ms = 0;
 	expect_pressure_refuses_only_new_keys();
+}
+
+/* Commit thread job: asks whether a follower would take the lines in the context. */
+static void offer_entries(struct ary_store *store, struct ary_job *job)
+{
+	if (!ary_key_memory_admit_entries(store, ary_buf_view(job->context), 0))
+		job->context = NULL;
+}
+
+/* Whether a follower takes entries that remove REMOVES keys from number 0 on, and then set SETS
+ * keys from number FIRST on. */
+static bool follows(int removes, int first, int sets)
+{
+	struct ary_buf lines = {0};
+	struct ary_job job = {.run = offer_entries, .context = &lines};
+
+	for (int i = 0; i < removes + sets; i++) {
+		const struct ary_record record = {
+			.op = i < removes ? ARY_OP_RM : ARY_OP_SET,
+			.seq = 1 + (uint64_t)i,
+			.key = ary_bytes_of(name(i < removes ? i : first + i - removes)),
+		};
+		assert_int_equal(ary_record_encode(&record, &lines, NULL), ARY_OK);
+	}
+	ary_commit_run_job(test.store, &job);
+	ary_buf_release(&lines);
+	return job.context != NULL;
+}
+
+TEST(follower_goes_beyond_its_bound_but_not_beyond_the_kernels_limit)
+{
+	int count = open_full();
+
+	ary_memory_set_kernel_limit(64 * LIMIT);
+	assert_true(follows(0, count, 1000));
+	ary_memory_set_kernel_limit(LIMIT);
+	assert_true(follows(0, count, 60));
+	assert_false(follows(0, count, 90));
+}
+
+TEST(follower_beyond_the_kernels_limit_takes_all_that_adds_no_memory_and_a_few_locks)
+{
+	int count = open_full();
+
+	ary_memory_set_kernel_limit(LIMIT / 2);
+	assert_true(follows(500, 0, 0));
+	assert_true(follows(0, 0, 500));
+	assert_true(follows(500, count, 500));
+	assert_true(follows(0, count, 10));
+	assert_false(follows(0, count, 30));
 }
