@@ -238,7 +238,7 @@ static bool has_room_locked(const struct ary_forwards *forwards,
 }
 
 /* Sends the first waiting write to PEER, the leader of TERM. Returns false if the write must keep
- * waiting.
+ * waiting. The writes of one millisecond share the system call that finds a closed connection.
  *
  * A new leader refuses writes until it has committed an entry of its term. So only one write is
  * sent at first, as a probe. Otherwise the leader could refuse one write and accept the next, out
@@ -247,13 +247,17 @@ static bool send_first_locked(struct ary_forwards *forwards, size_t peer, uint64
 	ARY_REQUIRES(&forwards->lock)
 {
 	struct ary_forward *forward = TAILQ_FIRST(&forwards->waiting);
+	const struct ary_forward *last = TAILQ_LAST(&forwards->sent, ary_forward_list);
 	struct ary_peers *peers = forwards->cluster->peers;
 	struct ary_buf frame = {0};
 	size_t start;
 
 	bool is_probe = term != forwards->ready_term;
-	if (!has_room_locked(forwards, forward->load) || !ary_peers_is_connected(peers, peer) ||
-	    (is_probe && forwards->probe_id != 0 && forwards->probe_term == term))
+	forward->sent_ms = now_ms(forwards);
+	bool is_checked = last != NULL && last->to == peer && last->sent_ms == forward->sent_ms;
+	if (!has_room_locked(forwards, forward->load) ||
+	    (is_probe && forwards->probe_id != 0 && forwards->probe_term == term) ||
+	    !(is_checked ? ary_peers_is_connected(peers, peer) : ary_peers_is_open(peers, peer)))
 		return false;
 	bool done = ary_frame_begin(&frame, ARY_FRAME_WRITE, &start) &&
 		    ary_wire_put_number(&frame, forwards->id + 1) &&
@@ -270,7 +274,6 @@ static bool send_first_locked(struct ary_forwards *forwards, size_t peer, uint64
 			forwards->probe_id = forward->id;
 			forwards->probe_term = term;
 		}
-		forward->sent_ms = now_ms(forwards);
 		forward->deadline_ms = UINT64_MAX;
 		forward->load->bytes += forward->bytes;
 		forward->load->writes += ary_write_codec_count(forward->write);

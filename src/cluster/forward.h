@@ -4,7 +4,7 @@
  *
  * If there is no leader, a write waits for a few election timeouts. Then it fails with NOT_LEADER,
  * and nothing was stored. A write fails with UNCERTAIN if the leader vanishes after the write was
- * sent.
+ * sent. So no write is sent on a connection that the leader has closed: it waits instead.
  *
  * A write that changes nothing, such as a failed compare-and-swap, is a read, and a deposed leader
  * could decide it by outdated values. So its result waits until ReadIndex has confirmed the term.

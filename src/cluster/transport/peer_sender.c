@@ -223,6 +223,18 @@ uint64_t ary_peer_sender_connection(struct ary_peer_sender *sender)
 	return connection;
 }
 
+bool ary_peer_sender_is_open(struct ary_peer_sender *sender)
+{
+	ary_mutex_lock(&sender->lock);
+	bool is_open = sender->link != NULL && !ary_link_is_closed(sender->link);
+	if (sender->link != NULL && !is_open) {
+		sender->must_reconnect = true;
+		ary_cond_signal(&sender->changed);
+	}
+	ary_mutex_unlock(&sender->lock);
+	return is_open;
+}
+
 uint64_t ary_peer_sender_rtt_ms(struct ary_peer_sender *sender)
 {
 	ary_mutex_lock(&sender->lock);

@@ -65,9 +65,10 @@ bool ary_peer_sender_send(struct ary_peer_sender *sender, struct ary_bytes frame
  * the socket itself, without blocking. That saves the wake-up of the connection's thread. */
 bool ary_peer_sender_send_now(struct ary_peer_sender *sender, struct ary_bytes frames);
 
-/* These five implement the ary_peers functions of the same names; see peers.h. */
+/* These six implement the ary_peers functions of the same names; see peers.h. */
 void ary_peer_sender_note_loss(struct ary_peer_sender *sender);
 uint64_t ary_peer_sender_connection(struct ary_peer_sender *sender);
+bool ary_peer_sender_is_open(struct ary_peer_sender *sender);
 uint64_t ary_peer_sender_rtt_ms(struct ary_peer_sender *sender);
 void ary_peer_sender_resend_hello(struct ary_peer_sender *sender);
 void ary_peer_sender_pause(struct ary_peer_sender *sender, bool is_paused);

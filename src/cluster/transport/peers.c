@@ -84,6 +84,11 @@ bool ary_peers_is_connected(struct ary_peers *peers, size_t to)
 	return ary_peers_connection(peers, to) != 0;
 }
 
+bool ary_peers_is_open(struct ary_peers *peers, size_t to)
+{
+	return ary_peer_sender_is_open(&peers->outgoing[to]);
+}
+
 void ary_peers_resend_hello(struct ary_peers *peers, size_t to)
 {
 	ary_peer_sender_resend_hello(&peers->outgoing[to]);

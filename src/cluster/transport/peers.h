@@ -149,6 +149,10 @@ void ary_peers_note_loss(struct ary_peers *peers, size_t to);
 /* Whether this node has an outgoing connection to peer TO. */
 bool ary_peers_is_connected(struct ary_peers *peers, size_t to);
 
+/* As ary_peers_is_connected, which may miss a close by the peer for ARY_SENDER_POLL_MS. This one
+ * asks the kernel, and reconnects after a close. Costs a system call. */
+bool ary_peers_is_open(struct ary_peers *peers, size_t to);
+
 /* Returns the number of the outgoing connection to peer TO; 0: there is none. Each reconnect
  * changes the number. Frames sent on an earlier connection may be lost. */
 uint64_t ary_peers_connection(struct ary_peers *peers, size_t to);

@@ -1,13 +1,16 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a write that a leader has refused is retried, but neither for ever nor on a node that
  * has failed. A leader of an older version gets no write that it cannot decode. A follower keeps to
- * the leader's window, and waits for a leader that makes progress. Small writes overtake. */
+ * the leader's window, and waits for a leader that makes progress. Small writes overtake. A write
+ * is not sent on a connection that the leader has closed. */
 /* Tier: tsan */
 #include "cluster/forward.h"
 
 #include <stdio.h>
 
 #include "cluster/cluster_private.h"
+#include "cluster/timeouts.h"
+#include "cluster/transport/peers_private.h"
 #include "cluster/transport/write_codec.h"
 #include "lib/sim/fault_env.h"
 #include "lib/test.h"
@@ -21,7 +24,7 @@ static struct tmpdir dir;
 static struct fault_env *faults;
 static struct ary_cluster *cluster;
 static struct ary_write change;
-static int answers;
+static _Atomic int answers;
 
 static void count_answer(struct ary_write *write)
 {
@@ -236,6 +239,46 @@ TEST(forwarded_write_times_out_only_if_the_leader_makes_no_progress)
 	pass_seconds(10);
 	assert_int_equal(write.status, ARY_UNCERTAIN);
 	leave_silent_leader(fd);
+}
+
+static bool has_sent_all(struct ary_peer_sender *sender)
+{
+	ary_mutex_lock(&sender->lock);
+	bool has_sent = sender->state == ARY_SENDER_WAITING && sender->pending.size == 0;
+	ary_mutex_unlock(&sender->lock);
+	return has_sent;
+}
+
+/* Closing the leader's socket resets the connection, but only after a send in progress. */
+static void check_write_after_the_leaders_death(int fd)
+{
+	struct ary_write write = {.op = ARY_WRITE_SET, .done = count_answer};
+	uint64_t sent = ary_forwards_count(&cluster->forwards);
+
+	while (!has_sent_all(&cluster->peers->outgoing[1]))
+		ary_thread_sleep(1);
+	ary_net_close(fd);
+	fault_env_pass_time(faults, 1000000);
+	ary_forwards_propose(&cluster->forwards, &write);
+	assert_int_equal(ary_forwards_count(&cluster->forwards), sent);
+	pass_seconds(ARY_REQUEST_ELECTIONS * ELECTION_MS / 1000);
+	assert_int_equal(write.status, ARY_NOT_LEADER);
+	leave_silent_leader(-1);
+}
+
+TEST(write_is_not_sent_to_a_leader_whose_connection_has_closed)
+{
+	check_write_after_the_leaders_death(follow_silent_leader());
+}
+
+TEST(closed_connection_to_the_leader_is_found_also_with_a_write_in_flight)
+{
+	/* The connection's thread may end this write as late as the teardown. */
+	static struct ary_write earlier = {.op = ARY_WRITE_SET, .done = count_answer};
+	int fd = follow_silent_leader();
+
+	ary_forwards_propose(&cluster->forwards, &earlier);
+	check_write_after_the_leaders_death(fd);
 }
 
 static void refuse_last(void)
