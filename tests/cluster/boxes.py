@@ -21,6 +21,7 @@ KEY_BYTES, BATCH_KEYS = 1000, 250
 BATCH_BYTES = KEY_BYTES * BATCH_KEYS
 # Longer than the 10 s after which a write without progress gets its response.
 REQUEST_SECONDS = 20
+ELECTION_SECONDS_MAX = 30
 NO_RESPONSE = "no response"
 # The kinds of service that a guest tries.
 READ, OVERWRITE, CREATE = SERVICES = "read", "overwrite", "new key"
@@ -184,7 +185,7 @@ class Cluster:
             claims = {view["term"]: node for node, view in self.views().items()
                       if view["leader"] == node.peer_address}
             return claims and claims[max(claims)]
-        return self.wait_for("there is a leader", find)
+        return self.wait_for("there is a leader", find, ELECTION_SECONDS_MAX)
 
     def let_lead(self, node):
         def leads():

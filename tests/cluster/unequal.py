@@ -128,7 +128,8 @@ class Unequal(Cluster):
             for begin, end in itertools.pairwise([*times, now]):
                 assert end - begin <= PAUSE_SECONDS_MAX, (
                     f"{node.name} has served no {service} for {end - begin:.1f} s, from "
-                    f"{begin - self.begin:.1f} s on, although a quorum has room. Its client's "
+                    f"{begin - self.begin:.1f} s on, although a quorum has room for "
+                    f"{self.batches * BATCH_BYTES / MIB:.1f} MiB of bulk data. Its client's "
                     f"last failure: {guest.failure_before(end)}")
                 self.pause_seconds = max(self.pause_seconds, end - begin)
             self.owed[node, service] = times[-1]
@@ -205,6 +206,7 @@ class Unequal(Cluster):
             fault(leader if hits_leader and leader in self.able else follower)
             for _ in range(8):
                 self.insist("PUT", "/keys/draft", VALUE, self.chance.choice(self.able))
+            self.hold(self.arguments.hold / 3)
             self.wait_for_guests(self.able)
         self.insist("DELETE", "/keys/draft", node=self.able[0])
 
@@ -234,11 +236,13 @@ class Unequal(Cluster):
     # ---- The cluster's own data ----
 
     def has_room(self, node):
-        """Keys are on the disk twice: in the log, and in the hint file."""
+        """Keys are on the disk twice: in the log, and in the hint file. Beside values, the log may
+        keep some stale data of earlier episodes."""
         size = (self.batches + 1) * BATCH_BYTES * 1.1
         if self.has_keys and size + KEYS_MARGIN_BYTES > keys_bytes_max(node.memory_mib):
             return False
-        return size * (1 + self.has_keys) + ROOM_BYTES <= self.neighbors[node].capacity_bytes()
+        size *= 2 if self.has_keys else 1.25
+        return size + ROOM_BYTES <= self.neighbors[node].capacity_bytes()
 
     def limit_of(self, node):
         """Bulk data of more bytes is surely too much for NODE. Deletes need some of its reserve."""
@@ -367,7 +371,8 @@ def read_arguments():
     parser.add_argument("--nodes", default="3,5", help="the sizes of the clusters")
     parser.add_argument("--only", default=",".join(EPISODES), help="the episodes")
     parser.add_argument("--accidents", type=int, default=4, help="the steps of that episode")
-    parser.add_argument("--hold", type=float, default=3, help="seconds with all disks full")
+    parser.add_argument("--hold", type=float, default=3,
+                        help="seconds with all disks full; an accident lasts a third of that")
     arguments = parser.parse_intermixed_args()
     if not set(arguments.only.split(",")) <= set(EPISODES):
         parser.error(f"the episodes are {', '.join(EPISODES)}")
