@@ -16,7 +16,6 @@
 #include "api/history/versions.h"
 #include "api/keys/consistency.h"
 #include "api/keys/create.h"
-#include "api/keys/holder.h"
 #include "api/keys/kv.h"
 #include "api/keys/long_poll.h"
 #include "api/keys/upload.h"
@@ -28,6 +27,7 @@
 #include "api/multiget/multiget.h"
 #include "api/proxy/placement.h"
 #include "api/update/update.h"
+#include "store/update/holder.h"
 #include "store/update/update.h"
 
 static const char *const list_parameters[] = {

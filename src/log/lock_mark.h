@@ -27,4 +27,8 @@ bool ary_lock_mark_is_set(struct ary_bytes key, struct ary_bytes meta);
 ARY_MUST_CHECK enum ary_status ary_lock_mark_add(struct ary_bytes meta, struct ary_buf *out,
 						 struct ary_error *err);
 
+/* Returns the "ID" member of TEXT, a lock's JSON object, owned. Empty: there is no such string, or
+ * no memory. */
+struct ary_buf ary_lock_mark_read_id(struct ary_bytes text);
+
 #endif

@@ -5,7 +5,6 @@
 
 #include "api/keys/cold_read.h"
 #include "api/keys/consistency.h"
-#include "api/keys/holder.h"
 #include "api/message/conditional.h"
 #include "api/message/context.h"
 #include "api/message/problem.h"
@@ -15,6 +14,7 @@
 #include "base/alloc.h"
 #include "log/lock_mark.h"
 #include "store/placement/placement.h"
+#include "store/update/holder.h"
 
 /* The maximum number of compare-and-swap tries, when concurrent writes keep changing the value. */
 enum { PINS_MAX = 16 };

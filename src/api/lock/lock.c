@@ -3,7 +3,6 @@
 
 #include "api/keys/cold_read.h"
 #include "api/keys/consistency.h"
-#include "api/keys/holder.h"
 #include "api/keys/kv.h"
 #include "api/keys/pin.h"
 #include "api/message/conditional.h"
@@ -12,6 +11,7 @@
 #include "api/message/uri.h"
 #include "base/check.h"
 #include "log/lock_mark.h"
+#include "store/update/holder.h"
 
 /* The maximum number of retries while other clients keep acquiring and releasing the lock. */
 enum { TRIES_MAX = 16 };

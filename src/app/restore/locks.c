@@ -3,7 +3,6 @@
 
 #include <stdlib.h>
 
-#include "api/keys/holder.h"
 #include "api/message/call.h"
 #include "app/client/connection.h"
 #include "app/options/console.h"
@@ -11,6 +10,7 @@
 #include "base/check.h"
 #include "index/index.h"
 #include "log/lock_mark.h"
+#include "store/update/holder.h"
 
 /* The `if_seq` of a line that must change nothing. */
 #define NO_KEY_SEQ ARY_SEQ_MAX

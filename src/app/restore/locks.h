@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Restores the keys that end with `.lock`, and so may name a lock (api/keys/holder.h).
+/* Restores the keys that end with `.lock`, and so may name a lock (store/update/holder.h).
  *
  * Of each such key only the last change is applied. So a restore never shows a holder who has
  * released the lock, and an interrupted one leaves none behind. In a merge, that change is a

@@ -4,8 +4,8 @@
  * identifies the holder.
  *
  * Threads: any. Limits: only texts of up to ARY_HOLDER_TEXT_BYTES_MAX are searched for an ID. */
-#ifndef ARY_API_KEYS_HOLDER_H
-#define ARY_API_KEYS_HOLDER_H
+#ifndef ARY_STORE_UPDATE_HOLDER_H
+#define ARY_STORE_UPDATE_HOLDER_H
 
 #include "store/store.h"
 
