@@ -10,6 +10,7 @@
 #include "cluster/invariants.h"
 #include "cluster/timeouts.h"
 #include "store/space/admission.h"
+#include "store/update/update.h"
 
 uint64_t ary_cluster_id_at_locked(const struct ary_cluster *cluster, size_t peer)
 {
@@ -87,6 +88,9 @@ const char *ary_cluster_why_no_update(struct ary_cluster *cluster, size_t peer,
 	if (write->is_batch && ary_cluster_lacks(cluster, peer, ARY_PROTOCOL_FENCE))
 		return "the leader runs an older version, which cannot fence increments and "
 		       "patches";
+	if (ary_update_is_of_lock(write->update) &&
+	    ary_cluster_lacks(cluster, peer, ARY_PROTOCOL_RENEW))
+		return "the leader runs an older version, which cannot tell who holds a lock";
 	return NULL;
 }
 

@@ -30,7 +30,8 @@ enum ary_protocol {
 	ARY_PROTOCOL_CONTROL = 4, /* accepts a control channel, and pings */
 	ARY_PROTOCOL_ORDER = 5,	  /* sends the `position` of a forwarded write */
 	ARY_PROTOCOL_ROOM = 6,	  /* reports its room */
-	ARY_PROTOCOL_LATEST = ARY_PROTOCOL_ROOM,
+	ARY_PROTOCOL_RENEW = 7,	  /* takes the renewal or release of a lock as an update */
+	ARY_PROTOCOL_LATEST = ARY_PROTOCOL_RENEW,
 };
 
 /* What a peer has said about itself in its HELLO frame. */

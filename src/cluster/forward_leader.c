@@ -10,11 +10,12 @@
 #include "cluster/cluster_private.h"
 #include "cluster/timeouts.h"
 #include "cluster/transport/write_codec.h"
+#include "log/meta.h"
 #include "store/core/upload.h"
 
 /* A result of up to SMALL_RESULT_BYTES overtakes the entries in flight, if they exceed
- * BACKLOG_BYTES. */
-enum { SMALL_RESULT_BYTES = 4096, BACKLOG_BYTES = 128 * 1024 };
+ * BACKLOG_BYTES. That of a lock's renewal has the lock's metadata. */
+enum { SMALL_RESULT_BYTES = ARY_META_BYTES_MAX + 1024, BACKLOG_BYTES = 128 * 1024 };
 
 /* An upload of a large value, which a peer forwards part by part. */
 struct ary_forwarded_upload {

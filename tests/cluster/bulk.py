@@ -108,7 +108,8 @@ def reroute(cluster, node):
 
 
 def lag(cluster, node):
-    """NODE needs 16 s for a value that a quorum has. Its own writes do not wait for that."""
+    """NODE needs 16 s for a value that a quorum has. Its own writes do not wait for that,
+    nor does the holder of a lock."""
     cluster.stop_clients([node])
     # The usual queue would hold four packets, and may drop the pings of a whole second.
     change_link(cluster, node, mbit=0.5, is_fair=True)
@@ -116,6 +117,9 @@ def lag(cluster, node):
     cluster.ask(cluster.leader, "PUT", "/keys/late", cluster.values["late"])
     with timed(cluster, "PUT"):
         cluster.ask(node, "PUT", "/keys/early", b"x")
+    with timed(cluster, "lock"):
+        for method, query in ("PUT", "&ttl=1h"), ("PUT", "&renew&ttl=1h"), ("DELETE", ""):
+            cluster.ask(node, method, "/keys/job?lock" + query, b"holder")
     cluster.ask(node, "HEAD", "/keys/late?consistency=stale", statuses=(404,))
     change_link(cluster, node)
     cluster.start_clients(node)

@@ -1,17 +1,23 @@
 /* SPDX-License-Identifier: MIT */
 #include "api/lock/lock.h"
 
+#include <stdlib.h>
+
+#include "api/auth/authorize.h"
 #include "api/keys/cold_read.h"
 #include "api/keys/consistency.h"
 #include "api/keys/kv.h"
 #include "api/keys/pin.h"
 #include "api/message/conditional.h"
+#include "api/message/context.h"
 #include "api/message/problem.h"
 #include "api/message/response.h"
 #include "api/message/uri.h"
+#include "base/alloc.h"
 #include "base/check.h"
 #include "log/lock_mark.h"
 #include "store/update/holder.h"
+#include "store/update/update.h"
 
 /* The maximum number of retries while other clients keep acquiring and releasing the lock. */
 enum { TRIES_MAX = 16 };
@@ -108,6 +114,61 @@ void ary_lock_finish_acquire(struct ary_api *api, struct ary_call *call)
 		(void)retry_or_refuse(api, call);
 }
 
+/* ---- A renewal or release that the leader decides ---- */
+
+static void free_update(void *work)
+{
+	struct ary_update *update = work;
+
+	ary_buf_release(&update->result);
+	free(update);
+}
+
+/* Turns the prepared write of CALL into an update of KIND. Returns PARK or RESPOND. */
+static enum ary_step begin_update(struct ary_call *call, enum ary_update_kind kind)
+{
+	struct ary_update *update = ary_try_alloc_zeroed(sizeof(*update));
+
+	if (update == NULL)
+		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
+	update->kind = kind;
+	call->work = update;
+	call->free_work = free_update;
+	call->write.op = ARY_WRITE_UPDATE;
+	call->write.update = update;
+	call->write.value = ary_buf_view(&call->body);
+	call->write.attributes = (struct ary_attributes){.expires_ms = 0};
+	return ARY_STEP_PARK;
+}
+
+void ary_lock_launch(struct ary_api *api, struct ary_call *call)
+{
+	ary_access_propose(api, call, &call->write);
+}
+
+/* Turns the finished update of CALL back into a write with OP. If this node may still succeed, or
+ * can explain the failure better, the status becomes CONFLICT, which makes it read the lock. */
+static void end_update(struct ary_call *call, enum ary_write_op op)
+{
+	struct ary_write *write = &call->write;
+	struct ary_update *update = write->update;
+	uint64_t expires_ms = write->status == ARY_OK ? write->attributes.expires_ms : 0;
+
+	write->op = op;
+	write->update = NULL;
+	/* The response describes a renewed lock without its bytes. */
+	write->value = (struct ary_bytes){NULL, (size_t)update->lock_bytes};
+	write->attributes = update->lock_attributes;
+	write->attributes.expires_ms = expires_ms;
+	ary_buf_release(&call->put.copies);
+	call->put.copies = update->result;
+	free(update);
+	call->work = NULL;
+	if (write->status != ARY_OK && write->status != ARY_UNCERTAIN &&
+	    write->status != ARY_NOT_LEADER)
+		write->status = ARY_CONFLICT;
+}
+
 /* ---- Renewing a lock ---- */
 
 enum ary_step ary_lock_check_renew(struct ary_api *api, struct ary_call *call)
@@ -177,11 +238,35 @@ enum ary_step ary_lock_renew(struct ary_api *api, struct ary_call *call)
 {
 	enum ary_step step = ary_kv_put(api, call);
 
-	return step == ARY_STEP_PARK ? pin_renewal(api, call) : step;
+	if (step != ARY_STEP_PARK)
+		return step;
+	return api->cluster != NULL ? begin_update(call, ARY_UPDATE_RENEW_LOCK)
+				    : pin_renewal(api, call);
+}
+
+/* Whether the update of CALL is sent once more, because the leader was lost before it answered.
+ * A second renewal does no harm. If that one fails too, the outcome stays unknown. */
+static bool renews_again(struct ary_call *call)
+{
+	struct ary_write *write = &call->write;
+
+	if (call->retry.tries == 0 && write->status == ARY_UNCERTAIN) {
+		call->retry.tries++;
+		return true;
+	}
+	if (call->retry.tries > 0 && write->status != ARY_OK)
+		write->status = ary_fail(&write->error, ARY_UNCERTAIN,
+					 "the leader was lost; the lock may or may not be renewed");
+	return false;
 }
 
 void ary_lock_finish_renew(struct ary_api *api, struct ary_call *call)
 {
+	if (call->write.op == ARY_WRITE_UPDATE) {
+		if (renews_again(call))
+			return;
+		end_update(call, ARY_WRITE_SET);
+	}
 	if (call->write.status != ARY_CONFLICT)
 		ary_kv_finish_put(api, call);
 	else if (!ary_consistency_wait_again(api, call) && count_try(call) == ARY_STEP_GO_ON)
@@ -245,11 +330,16 @@ enum ary_step ary_lock_release(struct ary_api *api, struct ary_call *call)
 {
 	enum ary_step step = ary_kv_delete(api, call);
 
-	return step == ARY_STEP_PARK ? pin_release(api, call) : step;
+	if (step != ARY_STEP_PARK)
+		return step;
+	return api->cluster != NULL ? begin_update(call, ARY_UPDATE_RELEASE_LOCK)
+				    : pin_release(api, call);
 }
 
 void ary_lock_finish_release(struct ary_api *api, struct ary_call *call)
 {
+	if (call->write.op == ARY_WRITE_UPDATE)
+		end_update(call, ARY_WRITE_REMOVE);
 	if (call->write.status == ARY_CONFLICT) {
 		if (!ary_consistency_wait_again(api, call) && count_try(call) == ARY_STEP_GO_ON)
 			(void)pin_release(api, call);

@@ -11,6 +11,10 @@
  * Invariant: each write of these handlers is conditional on the lock being free, or on the revision
  * whose holder was checked (api/keys/pin.h).
  *
+ * In a cluster, a renewal or release first goes to the leader as one update
+ * (store/update/update.h). So the holder does not wait for a node that lags. If that update fails,
+ * or the leader is too old for it, this node reads the lock after a ReadIndex, and decides itself.
+ *
  * The responses are those of Terraform's state locking: 200 on success, or 423 with the holder's
  * text. */
 #ifndef ARY_API_LOCK_LOCK_H
@@ -35,5 +39,8 @@ void ary_lock_finish_renew(struct ary_api *api, struct ary_call *call);
 enum ary_step ary_lock_check_release(struct ary_api *api, struct ary_call *call);
 enum ary_step ary_lock_release(struct ary_api *api, struct ary_call *call);
 void ary_lock_finish_release(struct ary_api *api, struct ary_call *call);
+
+/* The `launch` of a renewal and of a release. */
+void ary_lock_launch(struct ary_api *api, struct ary_call *call);
 
 #endif

@@ -124,18 +124,55 @@ static void read_update(struct ary_wire *wire, struct ary_decoded_write *decoded
 	decoded->writes[0].update = update;
 }
 
+/* The `result` of a lock's renewal travels as the lock's size and texts. */
+static bool put_lock(struct ary_buf *out, const struct ary_update *update)
+{
+	struct ary_attributes attributes = update->lock_attributes;
+	struct ary_bytes *texts[ARY_ATTRIBUTE_TEXTS];
+	bool done = ary_wire_put_number(out, update->lock_bytes);
+
+	ary_attributes_texts(&attributes, texts);
+	for (size_t i = 0; done && i < ARY_ATTRIBUTE_TEXTS; i++)
+		done = ary_wire_put_text(out, *texts[i]);
+	return done;
+}
+
+static bool read_lock(struct ary_wire *wire, struct ary_update *update)
+{
+	struct ary_attributes attributes = {.expires_ms = 0};
+	struct ary_bytes *texts[ARY_ATTRIBUTE_TEXTS];
+	uint64_t bytes = ary_wire_number(wire);
+
+	ary_attributes_texts(&attributes, texts);
+	for (size_t i = 0; i < ARY_ATTRIBUTE_TEXTS; i++)
+		*texts[i] = ary_wire_text(wire);
+	return !wire->is_bad && ary_attributes_check(&attributes, NULL) == ARY_OK &&
+	       ary_update_describe_lock(update, bytes, &attributes);
+}
+
+static bool has_renewed_lock(const struct ary_write *write)
+{
+	return write->status == ARY_OK && write->update->kind == ARY_UPDATE_RENEW_LOCK;
+}
+
 static bool put_update_result(struct ary_buf *out, const struct ary_write *write)
 {
 	const struct ary_update *update = write->update;
 
+	if (has_renewed_lock(write))
+		return put_lock(out, update);
 	return ary_wire_put_number(out, update->is_last ? 1 : 0) &&
 	       ary_wire_put_number(out, update->refusal) &&
 	       ary_wire_put_text(out, write->status == ARY_OK ? ary_buf_view(&update->result)
 							      : ary_bytes_of(""));
 }
 
-static bool read_update_result(struct ary_wire *wire, struct ary_update *update)
+static bool read_update_result(struct ary_wire *wire, const struct ary_write *write)
 {
+	struct ary_update *update = write->update;
+
+	if (has_renewed_lock(write))
+		return read_lock(wire, update);
 	update->is_last = ary_wire_number(wire) != 0;
 	uint64_t refusal = ary_wire_number(wire);
 	struct ary_bytes result = ary_wire_text(wire);
@@ -434,6 +471,5 @@ bool ary_write_codec_read_result(struct ary_wire *wire, struct ary_write *first)
 		if (number++ == failed)
 			first->batch_failed = write;
 	}
-	return first->op == ARY_WRITE_UPDATE ? read_update_result(wire, first->update)
-					     : !wire->is_bad;
+	return first->op == ARY_WRITE_UPDATE ? read_update_result(wire, first) : !wire->is_bad;
 }

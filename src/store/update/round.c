@@ -3,13 +3,16 @@
 
 #include <inttypes.h>
 
+#include "base/check.h"
 #include "base/number.h"
 #include "change/merge_patch.h"
+#include "log/lock_mark.h"
 #include "store/commit/precondition.h"
 #include "store/commit/quota.h"
 #include "store/core/listed.h"
 #include "store/core/state.h"
 #include "store/core/upload.h"
+#include "store/update/holder.h"
 
 #define COUNTER_TYPE "text/plain; charset=utf-8"
 
@@ -144,6 +147,46 @@ static enum ary_status merge(struct ary_update_round *round, struct ary_write *w
 	return status == ARY_INVALID ? refuse(write, ARY_UPDATE_NOT_JSON, status) : status;
 }
 
+bool ary_update_describe_lock(struct ary_update *update, uint64_t bytes,
+			      const struct ary_attributes *attributes)
+{
+	struct ary_bytes *texts[ARY_ATTRIBUTE_TEXTS];
+	struct ary_buf *copies = &update->result;
+
+	copies->size = 0;
+	if (!ary_buf_reserve(copies, ary_attributes_size(attributes) + 1))
+		return false;
+	update->lock_bytes = bytes;
+	update->lock_attributes = *attributes;
+	ary_attributes_texts(&update->lock_attributes, texts);
+	for (size_t i = 0; i < ARY_ATTRIBUTE_TEXTS; i++) {
+		const uint8_t *copy = copies->data + copies->size;
+
+		ARY_CHECK(ary_buf_append(copies, *texts[i]));
+		texts[i]->data = copy;
+	}
+	return true;
+}
+
+/* Checks that the update WRITE names the holder of the lock. Describes a lock that it renews. */
+static enum ary_status check_lock(const struct ary_update_round *round, struct ary_write *write)
+{
+	struct ary_attributes attributes = round->read.attributes;
+	struct ary_buf meta = {0};
+
+	if (!ary_holder_is(&round->read, write->value))
+		return ary_fail(&write->error, ARY_CONFLICT, "another client holds the lock");
+	if (write->update->kind == ARY_UPDATE_RELEASE_LOCK)
+		return ARY_OK;
+	enum ary_status status = ary_lock_mark_add(attributes.meta, &meta, &write->error);
+	attributes.meta = ary_buf_view(&meta);
+	if (status == ARY_OK &&
+	    !ary_update_describe_lock(write->update, round->read.size, &attributes))
+		status = ary_fail(&write->error, ARY_NO_MEMORY, "no memory for the lock");
+	ary_buf_release(&meta);
+	return status;
+}
+
 /* Computes the `result` of the update WRITE, and leaves ROUND as it was. */
 static enum ary_status compute(struct ary_update_round *round, struct ary_write *write)
 {
@@ -161,6 +204,8 @@ static enum ary_status compute(struct ary_update_round *round, struct ary_write 
 				"the value has %" PRIu64 " bytes, and only one of up to %d can be "
 				"changed in place; PUT it again",
 				round->read.size, ARY_UPDATE_BYTES_MAX);
+	if (ary_update_is_of_lock(write->update))
+		return check_lock(round, write);
 	return write->update->kind == ARY_UPDATE_MERGE ? merge(round, write) : ARY_OK;
 }
 
@@ -171,13 +216,15 @@ static void adopt(struct ary_update_round *round, struct ary_write *write, struc
 	const struct ary_update *update = write->update;
 	bool sets_ttl = update->kind == ARY_UPDATE_INCREMENT
 				? !round->exists
-				: update->kind == ARY_UPDATE_TOUCH || update->sets_ttl;
+				: update->kind != ARY_UPDATE_MERGE || update->sets_ttl;
 
 	if (!round->exists)
 		set->attributes.type = write->attributes.type.size > 0 ? write->attributes.type
 								       : ary_bytes_of(COUNTER_TYPE);
 	if (set->attributes.sha256.size > 0 && !ary_bytes_equal(value, set->value))
 		set->attributes.sha256 = (struct ary_bytes){NULL, 0};
+	if (update->kind == ARY_UPDATE_RENEW_LOCK)
+		set->attributes.meta = update->lock_attributes.meta;
 	if (sets_ttl) {
 		set->attributes.expires_ms = 0;
 		set->ttl_ms = write->ttl_ms;
@@ -187,31 +234,48 @@ static void adopt(struct ary_update_round *round, struct ary_write *write, struc
 	round->last = write;
 }
 
+/* Makes the outcome of the update WRITE that of ROUND, if the store would accept it. A refusal by
+ * the store would fail the other updates of the round too. */
+static enum ary_status take_outcome(struct ary_update_round *round, const struct ary_store *store,
+				    struct ary_write *write)
+{
+	const struct ary_update *update = write->update;
+	struct ary_write *set = &round->write;
+	uint64_t bytes_max = store->options.value_bytes_max;
+
+	if (update->kind == ARY_UPDATE_RELEASE_LOCK) {
+		*set = (struct ary_write){.op = ARY_WRITE_REMOVE, .key = set->key};
+		round->last = write;
+		return ARY_OK;
+	}
+	bool keeps_value = update->kind == ARY_UPDATE_TOUCH ||
+			   update->kind == ARY_UPDATE_RENEW_LOCK;
+	struct ary_bytes value = keeps_value ? set->value : ary_buf_view(&update->result);
+	if (value.size > bytes_max)
+		return ary_fail(&write->error, ARY_TOO_LARGE,
+				"the value would have %zu bytes, more than %" PRIu64, value.size,
+				bytes_max);
+	enum ary_status status =
+		ary_quota_check_size(write->quota, value.size, set->attributes.meta, &write->error);
+	if (status == ARY_OK)
+		adopt(round, write, value);
+	return status;
+}
+
 void ary_update_round_apply(struct ary_update_round *round, const struct ary_store *store,
 			    struct ary_write *write)
 {
 	struct ary_update *update = write->update;
 	struct ary_write *set = &round->write;
-	uint64_t bytes_max = store->options.value_bytes_max;
 
 	update->result.size = 0;
 	update->refusal = ARY_UPDATE_NOT_REFUSED;
 	write->replaced = round->exists;
 	write->status = compute(round, write);
-	struct ary_bytes value = update->kind == ARY_UPDATE_TOUCH ? set->value
-								  : ary_buf_view(&update->result);
-	/* The store would refuse the Set, and with it the other updates of the round. */
-	if (write->status == ARY_OK && value.size > bytes_max)
-		write->status = ary_fail(&write->error, ARY_TOO_LARGE,
-					 "the value would have %zu bytes, more than %" PRIu64,
-					 value.size, bytes_max);
-	if (write->status == ARY_OK)
-		write->status = ary_quota_check_size(write->quota, value.size, set->attributes.meta,
-						     &write->error);
 	if (update->kind == ARY_UPDATE_MERGE)
 		round->work_bytes += set->value.size + write->value.size;
 	if (write->status == ARY_OK)
-		adopt(round, write, value);
+		write->status = take_outcome(round, store, write);
 	write->attributes.expires_ms = set->attributes.expires_ms;
 	update->ttl_ms = set->ttl_ms;
 	round->fence = write->batch_next;

@@ -10,7 +10,7 @@
 #include "store/update/update.h"
 
 struct ary_update_round {
-	struct ary_write write;	 /* a Set or a Check; pinned to `read_seq` */
+	struct ary_write write;	 /* a Set, a removal or a Check; pinned to `read_seq` */
 	struct ary_write *fence; /* the Check of a fenced update, which follows `write`; or NULL */
 	struct ary_write_timing timing;
 	uint64_t read_seq;	  /* the revision that the round has read; 0: the key was missing */

@@ -209,7 +209,8 @@ static void end_round(struct ary_write *write)
 static bool has_precondition(const struct ary_write *write)
 {
 	return write->if_match.kind != ARY_MATCH_NONE ||
-	       write->if_none_match.kind != ARY_MATCH_NONE || write->batch_next != NULL;
+	       write->if_none_match.kind != ARY_MATCH_NONE || write->batch_next != NULL ||
+	       ary_update_is_of_lock(write->update);
 }
 
 /* Whether WRITE may join the round that FIRST has begun. */

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: MIT */
-/* Read-modify-write: increments, TTL renewals and JSON merge patches. An update reads the value,
- * computes the new one, and stores it by compare-and-swap, as an ordinary Set. So the log, the
- * history and the change feed know nothing of updates, and the commit thread reads no values.
+/* Read-modify-write: increments, TTL renewals, JSON merge patches, and a holder's writes of its
+ * lock. An update reads the value, computes the new one, and stores it by compare-and-swap, as an
+ * ordinary Set or removal. So the log, the history and the change feed know nothing of updates, and
+ * the commit thread reads no values.
  *
  * Combining: the updates of a key that wait meanwhile form a *round*. A round applies its updates
  * in their order, and stores one Set. So a hot counter costs one record and one fsync for many
  * increments. Only updates with the same author (`by`) and `quota` share a round. An update
- * with a precondition or a fence has a round of its own.
+ * of a lock, or with a precondition or a fence, has a round of its own.
  *
  * Invariants:
  * - A key has at most one round in progress.
@@ -46,6 +47,10 @@ enum ary_update_kind {
 	ARY_UPDATE_TOUCH,
 	/* Applies the JSON merge patch in the write's `value` (change/merge_patch.h). */
 	ARY_UPDATE_MERGE,
+	/* As a touch, and marks the value as a lock. The write's `value` must name the holder. */
+	ARY_UPDATE_RENEW_LOCK,
+	/* Removes the key. The write's `value` must name the holder (holder.h). */
+	ARY_UPDATE_RELEASE_LOCK,
 	ARY_UPDATE_KINDS,
 };
 
@@ -66,12 +71,13 @@ enum ary_update_refusal {
  * other. The round commits together with that Check. If the Check fails, it is `batch_failed`.
  *
  * The write's status is one of those of a Set, or:
- * - NOT_FOUND: a touch or a merge of a missing key.
+ * - NOT_FOUND: the key is missing, and the update is no increment.
+ * - CONFLICT: also if the write's `value` does not name the holder of the lock.
  * - INVALID: `refusal` says why.
  * - TOO_LARGE: the value or the result is above ARY_UPDATE_BYTES_MAX, the store's limit or `quota`.
  * - BUSY: other writes of the key came between for ARY_UPDATE_CONFLICT_MS, or the memory budget has
  *   no room.
- * - UNSUPPORTED: the leader of the cluster is of a version without updates, or fenced ones.
+ * - UNSUPPORTED: the leader of the cluster is of a version without this form of update.
  * After OK or INVALID, the write's `attributes.expires_ms` is when the value expires, or 0. */
 struct ary_update {
 	enum ary_update_kind kind;
@@ -88,6 +94,9 @@ struct ary_update {
 	 * the revision of `result`. */
 	bool is_last;
 	enum ary_update_refusal refusal;
+	/* After OK of a lock's renewal: the lock's size and texts, which borrow from `result`. */
+	uint64_t lock_bytes;
+	struct ary_attributes lock_attributes;
 
 	/* The remaining fields are private. */
 	struct ary_write *write;
@@ -95,6 +104,15 @@ struct ary_update {
 	uint64_t submitted_ms; /* by the monotonic clock */
 	uint64_t ttl_ms;       /* the TTL that the value has after this update */
 };
+
+static inline bool ary_update_is_of_lock(const struct ary_update *update)
+{
+	return update->kind == ARY_UPDATE_RENEW_LOCK || update->kind == ARY_UPDATE_RELEASE_LOCK;
+}
+
+/* Sets `lock_bytes` and `lock_attributes` of UPDATE. Copies. False: out of memory. */
+ARY_MUST_CHECK bool ary_update_describe_lock(struct ary_update *update, uint64_t bytes,
+					     const struct ary_attributes *attributes);
 
 /* Parses TEXT as a counter: a signed 64-bit decimal integer, with any white space around it. */
 ARY_MUST_CHECK bool ary_update_parse_counter(struct ary_bytes text, int64_t *out);

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: a follower judges a lock by the latest write, whichever node took that write. It refuses
 # the state of a client that has lost its lock, also if the lock is lost while the state arrives.
+# A renewal and a release get the same responses at every node.
 # Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
@@ -48,4 +49,23 @@ check "the state is read" ask_retrying 200 "$here"
 check "the late upload has not changed the state" has body '^last$'
 check "the former holder cannot renew" ask_retrying 423 -X PUT -d '{"ID":"one"}' \
 	"$here?lock&renew&ttl=1h"
+
+for node in "$follow_url" "$lead_url"; do
+	job=$node/keys/job
+	ask 201 -X PUT -H 'Content-Type: text/x-job' -H 'Aryavarth-Meta-Host: a' \
+		-d '{"ID":"one","Who":"ann"}' "$job.lock"
+	ask 200 -X PUT -d '{"ID":"one"}' "$job?lock&renew&ttl=1h"
+	check "the response describes the stored lock" has body \
+		'"size":24,"type":"text/x-job",.*"expires":.*"aryavarth-lock".*"host":"a"'
+	ask 200 "$job.lock"
+	check "the lock keeps its text" has body '"Who":"ann"'
+	check "the lock expires" has head '^aryavarth-expires'
+	ask 423 -X DELETE -d '{"ID":"two"}' "$job?lock"
+	check "the refusal names the holder" has body '"Who":"ann"'
+	for deleted in 1 0; do
+		ask 200 -X DELETE -d '{"ID":"one"}' "$job?lock"
+		check "the release deletes $deleted" has body "\"deleted\":$deleted"
+	done
+	ask 409 -X PUT -d '{"ID":"one"}' "$job?lock&renew&ttl=1h"
+done
 finish

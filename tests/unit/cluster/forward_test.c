@@ -91,7 +91,7 @@ TEST(membership_change_on_a_failed_node_gets_not_leader_without_a_retry)
 	assert_int_equal(change.status, ARY_NOT_LEADER);
 }
 
-TEST(fenced_update_fails_as_unsupported_if_the_leader_is_too_old)
+TEST(fenced_update_or_lock_renewal_fails_as_unsupported_if_the_leader_is_too_old)
 {
 	struct ary_update update = {.kind = ARY_UPDATE_TOUCH};
 	struct ary_write check = {.op = ARY_WRITE_CHECK};
@@ -113,6 +113,17 @@ TEST(fenced_update_fails_as_unsupported_if_the_leader_is_too_old)
 	ary_forwards_propose(&cluster->forwards, &fenced);
 	assert_int_equal(answers, 1);
 	assert_int_equal(fenced.status, ARY_UNSUPPORTED);
+	ary_mutex_lock(&cluster->lock);
+	cluster->by_peer[1].hello.protocol = ARY_PROTOCOL_ORDER;
+	ary_mutex_unlock(&cluster->lock);
+	for (update.kind = ARY_UPDATE_RENEW_LOCK; update.kind < ARY_UPDATE_KINDS; update.kind++) {
+		struct ary_write write = {.op = ARY_WRITE_UPDATE,
+					  .update = &update,
+					  .done = count_answer};
+
+		ary_forwards_propose(&cluster->forwards, &write);
+		assert_int_equal(write.status, ARY_UNSUPPORTED);
+	}
 	/* The node can stop only when the change of `setup` has its answer. */
 	atomic_store(&cluster->is_broken, true);
 	ary_membership_abort_all(&cluster->membership);

@@ -11,6 +11,7 @@
 #include "lib/store/fixture.h"
 #include "lib/store/write_batch.h"
 #include "lib/test.h"
+#include "log/lock_mark.h"
 #include "store/core/upload.h"
 #include "store/update/update.h"
 
@@ -360,4 +361,30 @@ TEST(close_stores_exactly_the_acknowledged_updates)
 	}
 	(void)snprintf(count, sizeof(count), "%d", stored);
 	store_test_expect(&store, "n", count);
+}
+
+TEST(lock_is_renewed_and_released_only_by_its_holder_and_in_rounds_of_their_own)
+{
+	static const struct {
+		const char *text;
+		enum ary_update_kind kind;
+		enum ary_status status;
+	} steps[] = {{"{\"ID\":\"a\"}", ARY_UPDATE_RENEW_LOCK, ARY_OK},
+		     {"{\"ID\":\"b\"}", ARY_UPDATE_RENEW_LOCK, ARY_CONFLICT},
+		     {"", ARY_UPDATE_RELEASE_LOCK, ARY_CONFLICT},
+		     {"{\"ID\":\"a\"}", ARY_UPDATE_RELEASE_LOCK, ARY_OK},
+		     {"{\"ID\":\"a\"}", ARY_UPDATE_RENEW_LOCK, ARY_NOT_FOUND}};
+	static const char lock[] = "{\"ID\":\"a\",\"Who\":\"ann\"}";
+	const struct ary_write *renewal = &batch->writes[0];
+
+	store_test_set(&store, "k.lock", lock);
+	for (size_t i = 0; i < sizeof(steps) / sizeof(*steps); i++)
+		add(steps[i].kind, "k.lock", steps[i].text)->ttl_ms = 60000;
+	begin_behind_first();
+	release();
+	for (size_t i = 0; i < batch->count; i++)
+		assert_int_equal(batch->writes[i].status, steps[i].status);
+	assert_int_equal(renewal->attributes.expires_ms, renewal->time_ms + 60000);
+	assert_int_equal(updates[0].lock_bytes, strlen(lock));
+	assert_true(ary_lock_mark_is_set(renewal->key, updates[0].lock_attributes.meta));
 }
