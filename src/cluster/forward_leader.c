@@ -218,6 +218,8 @@ static void reply(struct forwarded_write *forwarded, const struct ary_write *fir
 	struct ary_peers *peers = forwards->cluster->peers;
 	uint64_t window_bytes = ary_cluster_peer_bytes(forwards->cluster);
 	size_t to = forwarded->from;
+	/* The peer takes the results of a pipeline only in their order. */
+	bool may_overtake = first == NULL || first->position == 0;
 	struct ary_buf frame = {0};
 	size_t start;
 
@@ -234,7 +236,7 @@ static void reply(struct forwarded_write *forwarded, const struct ary_write *fir
 	free_forwarded(forwarded);
 	if (done)
 		ary_frame_end(&frame, start);
-	if (done && frame.size <= SMALL_RESULT_BYTES &&
+	if (done && may_overtake && frame.size <= SMALL_RESULT_BYTES &&
 	    atomic_load(&forwards->cluster->by_peer[to].inflight_bytes) > BACKLOG_BYTES &&
 	    ary_peers_has_control(peers, to))
 		(void)ary_peers_send_control(peers, to, ary_buf_view(&frame));

@@ -166,29 +166,33 @@ static void limit_memory(struct import_job *job, struct ary_importer_options *op
 
 struct ary_importer_options ary_changes_importer_options(struct ary_api *api, struct ary_call *call)
 {
+	bool deletes = call->method == ARY_DELETE;
+
 	return (struct ary_importer_options){
+		.budget = deletes ? ary_api_delete_bytes(api) : ary_api_flight_bytes(api),
+		.loan_budget = deletes ? ary_api_loan_bytes(api) : NULL,
 		.store = ary_api_store(api),
 		.submit = propose,
 		.submit_context = call,
+		/* An earlier run of the server may have allowed longer keys than this one does. */
+		.key_bytes_max = deletes ? UINT64_MAX : api->options.key_bytes_max,
 		.value_bytes_max = api->options.value_bytes_max,
 		.durability = call->write.durability,
 		.by = ary_grant_name(call->grant),
 	};
 }
 
-/* Opens an importer as the `work` of CALL. Its memory is charged to BUDGET, unless that is NULL. */
-static enum ary_step begin(struct ary_api *api, struct ary_call *call, struct ary_budget *budget,
-			   uint64_t key_bytes_max)
+/* Opens an importer as the `work` of CALL. */
+static enum ary_step begin(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_importer_options options = ary_changes_importer_options(api, call);
 	struct import_job *job = ary_try_alloc_zeroed(sizeof(*job));
 	struct ary_error err;
 	enum ary_status status;
-	enum ary_step step;
 
 	if (job == NULL)
 		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
-	step = ary_placement_read_move(api, call, &options.move);
+	enum ary_step step = ary_placement_read_move(api, call, &options.move);
 	if (step == ARY_STEP_GO_ON)
 		step = ary_query_flag(call, "restoring", &options.may_set_restoring);
 	if (step != ARY_STEP_GO_ON) {
@@ -198,8 +202,6 @@ static enum ary_step begin(struct ary_api *api, struct ary_call *call, struct ar
 	job->api = api;
 	job->call = call;
 	job->awaits_data = ary_await_data_refuses_keys(api);
-	options.budget = budget;
-	options.key_bytes_max = key_bytes_max;
 	options.allows = allows;
 	options.allows_all = allows_all;
 	options.admit = admit;
@@ -222,7 +224,7 @@ static enum ary_step begin_body(struct ary_api *api, struct ary_call *call)
 	struct import_job *job;
 
 	if (step == ARY_STEP_GO_ON)
-		step = begin(api, call, ary_api_flight_bytes(api), api->options.key_bytes_max);
+		step = begin(api, call);
 	if (step != ARY_STEP_GO_ON)
 		return step;
 	job = call->work;
@@ -570,10 +572,8 @@ enum ary_step ary_changes_remove(struct ary_api *api, struct ary_call *call)
 	 * check, because it deletes this shard's old copy of such keys. */
 	if (step == ARY_STEP_GO_ON && !ary_query_has(call, "move"))
 		step = ary_placement_route_prefix(api, call, prefix);
-	/* UINT64_MAX: delete keys of any length. An earlier run of the server may have allowed
-	 * longer keys than this one does. */
 	if (step == ARY_STEP_GO_ON)
-		step = begin(api, call, ary_api_delete_bytes(api), UINT64_MAX);
+		step = begin(api, call);
 	/* The keys are deleted by importing Reset lines for the prefix. If that has failed already,
 	 * remove_next reports the error. */
 	if (step == ARY_STEP_GO_ON)

@@ -16,8 +16,8 @@
 #include "api/api.h"
 #include "store/import/importer.h"
 
-/* Returns the options of an importer that writes for CALL, without a budget or access checks. Its
- * writes count for the caller's rate. */
+/* Returns the options of an importer that writes for CALL, an import or a prefix delete, without
+ * access checks. Its writes count for the caller's rate. */
 struct ary_importer_options ary_changes_importer_options(struct ary_api *api,
 							 struct ary_call *call);
 

@@ -43,8 +43,6 @@ static enum ary_status begin_removal(struct ary_walk *walk, struct ary_error *er
 
 	if (removal == NULL)
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for a delete");
-	options.budget = ary_api_delete_bytes(walk->api);
-	options.key_bytes_max = UINT64_MAX;
 	status = ary_importer_open(&options, &removal->importer, err);
 	if (status != ARY_OK) {
 		free(removal);

@@ -50,6 +50,16 @@ struct ary_budget *ary_api_delete_bytes(struct ary_api *api)
 		       : &api->delete_bytes;
 }
 
+struct ary_budget *ary_api_loan_bytes(struct ary_api *api)
+{
+	struct ary_cluster_state state;
+
+	if (api->cluster == NULL)
+		return NULL;
+	ary_cluster_describe(api->cluster, &state);
+	return state.leader != state.self ? &api->flight_bytes : NULL;
+}
+
 struct ary_budget *ary_api_flight_bytes(struct ary_api *api)
 {
 	return &api->flight_bytes;

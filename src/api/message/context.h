@@ -87,6 +87,9 @@ static inline struct ary_budget *ary_api_capped_bytes(struct ary_api *api)
  * time has a reserve, which stalled clients cannot use up. */
 struct ary_budget *ary_api_delete_bytes(struct ary_api *api);
 
+/* Returns the `loan_budget` for the importer of a prefix delete; NULL unless this is a follower. */
+struct ary_budget *ary_api_loan_bytes(struct ary_api *api);
+
 /* Returns the store, borrowed until it is closed. Only the handlers of routes with `needs_store`
  * may call this. */
 static inline struct ary_store *ary_api_store(struct ary_api *api)

@@ -79,3 +79,13 @@ void ary_importer_widen(struct ary_importer *importer)
 	enum ary_status ignored = ary_importer_raise_base(importer, UINT64_MAX, &err);
 	(void)ignored;
 }
+
+void ary_importer_borrow(struct ary_importer *importer)
+{
+	struct ary_budget *budget = importer->options.loan_budget;
+
+	if (budget != NULL && importer->loan_bytes == 0 &&
+	    ary_budget_fits(budget, ARY_IMPORTER_BASE_BYTES + ary_budget_max(budget) / 2) &&
+	    ary_budget_take(budget, ARY_IMPORTER_BASE_BYTES))
+		importer->loan_bytes = ARY_IMPORTER_BASE_BYTES;
+}

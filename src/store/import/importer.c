@@ -79,6 +79,8 @@ void ary_importer_free(struct ary_importer *importer)
 	ary_mutex_release(&importer->results.lock);
 	if (importer->options.budget != NULL)
 		ary_budget_give(importer->options.budget, importer->charged_bytes);
+	if (importer->loan_bytes > 0)
+		ary_budget_give(importer->options.loan_budget, importer->loan_bytes);
 	free(importer);
 }
 
@@ -506,8 +508,10 @@ static enum ary_importer_state step_sweep(struct ary_importer *importer)
 		ary_importer_fail(importer, importer->report.lines, status, &err);
 		return ARY_IMPORTER_FULL;
 	}
-	if (importer->scanned.is_cut)
+	if (importer->scanned.is_cut) {
+		ary_importer_borrow(importer);
 		return ARY_IMPORTER_FULL;
+	}
 	importer->pending = ARY_IMPORTER_NOTHING;
 	importer->reset_line = 0;
 	return ARY_IMPORTER_TAKEN;
@@ -531,12 +535,12 @@ static enum ary_importer_state step_reset(struct ary_importer *importer)
 	return ARY_IMPORTER_TAKEN;
 }
 
-/* Runs the action that had to wait for the writes in flight, which have all completed now. */
+/* Runs the action that had to wait for the writes in flight. */
 static enum ary_importer_state run_pending(struct ary_importer *importer)
 {
 	enum ary_importer_pending pending = importer->pending;
 	if (pending == ARY_IMPORTER_FAIL)
-		return ARY_IMPORTER_FAILED;
+		return ary_importer_is_idle(importer) ? ARY_IMPORTER_FAILED : ARY_IMPORTER_FULL;
 	if (pending == ARY_IMPORTER_SWEEP)
 		return step_sweep(importer);
 	if (pending == ARY_IMPORTER_RESET)
@@ -555,7 +559,7 @@ enum ary_importer_state ary_importer_advance(struct ary_importer *importer)
 		importer->pending = ARY_IMPORTER_FAIL;
 	if (importer->pending == ARY_IMPORTER_NOTHING)
 		return ary_importer_has_room(importer) ? ARY_IMPORTER_TAKEN : ARY_IMPORTER_FULL;
-	if (!ary_importer_is_idle(importer))
+	if (!ary_importer_may_run_pending(importer))
 		return ARY_IMPORTER_FULL;
 	/* The last writes may have failed since the check above. */
 	if (atomic_load(&importer->failed_position) > 0)

@@ -30,7 +30,7 @@
  *
  * Threads: one at a time for each importer. Only ary_importer_wait blocks.
  * Limits: an importer has up to 2048 writes and 2 MiB in flight, or one line that is longer. It
- * yields after 128 writes. */
+ * yields after 128 writes. A sweep has one page of keys in flight. A loan widens both windows. */
 #ifndef ARY_STORE_IMPORT_IMPORTER_H
 #define ARY_STORE_IMPORT_IMPORTER_H
 
@@ -84,6 +84,10 @@ struct ary_importer_options {
 	_Atomic uint64_t *caller_bytes;
 	uint64_t caller_bytes_max;
 	bool keeps_window; /* the base does not grow just for speed */
+	/* For writes that are forwarded to a leader, and so take a round trip more. When its window
+	 * is full, the importer takes a *loan* of ARY_IMPORTER_BASE_BYTES from this budget, if half
+	 * of the budget stays free. Borrowed as `budget` is. NULL: no loan. */
+	struct ary_budget *loan_budget;
 	uint64_t key_bytes_max;
 	uint64_t value_bytes_max;
 	enum ary_durability durability; /* the durability that every imported write asks for */

@@ -148,6 +148,7 @@ struct ary_importer {
 	struct ary_importer_report report; /* the statistics, except those in `results` */
 	struct ary_buf scratch;
 	uint64_t base_bytes;	/* see ARY_IMPORTER_BASE_BYTES */
+	uint64_t loan_bytes;	/* see `loan_budget` of the options */
 	uint64_t charged_bytes; /* total bytes charged to the budget */
 	/* how much of `charged_bytes` is for buffering the current line, if that line is long */
 	uint64_t line_bytes;
@@ -253,6 +254,9 @@ ARY_MUST_CHECK enum ary_status ary_importer_raise_base(struct ary_importer *impo
 /* Raises the base to its maximum, if the budget and the caller's share then stay half free. */
 void ary_importer_widen(struct ary_importer *importer);
 
+/* Takes a loan, if the importer has none yet and may have one. */
+void ary_importer_borrow(struct ary_importer *importer);
+
 /* Fails the import with STATUS and ERR at the input line with number LINE. */
 void ary_importer_fail(struct ary_importer *importer, uint64_t line, enum ary_status status,
 		       const struct ary_error *err);
@@ -283,6 +287,10 @@ bool ary_importer_has_room(struct ary_importer *importer);
 
 /* Whether no write is in flight. */
 bool ary_importer_is_idle(struct ary_importer *importer);
+
+/* Whether the action in `importer->pending` may run. It may if no write is in flight. With a loan,
+ * a sweep that has begun needs only room for its next page. */
+bool ary_importer_may_run_pending(struct ary_importer *importer);
 
 /* Copies WRITE, and the bytes that it points to, into a new slot (the importer's storage for one
  * write), to be passed to ary_importer_submit. The caller owns the result. Returns NULL if out of

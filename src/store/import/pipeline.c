@@ -32,12 +32,13 @@ static void poll_results(struct ary_importer *importer)
 
 static uint64_t window_writes(const struct ary_importer *importer)
 {
-	return importer->base_bytes / (ARY_IMPORTER_BASE_BYTES / ARY_IMPORTER_WRITES_MAX);
+	return (importer->base_bytes + importer->loan_bytes) /
+	       (ARY_IMPORTER_BASE_BYTES / ARY_IMPORTER_WRITES_MAX);
 }
 
 static uint64_t window_bytes(const struct ary_importer *importer)
 {
-	return importer->base_bytes / 2;
+	return (importer->base_bytes + importer->loan_bytes) / 2;
 }
 
 static bool has_room(const struct ary_importer *importer)
@@ -52,6 +53,8 @@ bool ary_importer_has_room(struct ary_importer *importer)
 		poll_results(importer);
 	if (!has_room(importer))
 		ary_importer_widen(importer);
+	if (!has_room(importer))
+		ary_importer_borrow(importer);
 	return has_room(importer) &&
 	       importer->sent_count - importer->step_begin < ARY_IMPORTER_STEP_WRITES;
 }
@@ -61,6 +64,35 @@ bool ary_importer_is_idle(struct ary_importer *importer)
 	if (importer->sent_count != importer->seen_count)
 		poll_results(importer);
 	return importer->sent_count == importer->seen_count;
+}
+
+/* Writes in flight. */
+struct load {
+	uint64_t count;
+	uint64_t bytes;
+};
+
+/* Returns the load at which an importer that waits can go on. Without a pending action that is half
+ * of the window, so that the commit thread never runs out of work. */
+static struct load resume_load(const struct ary_importer *importer)
+{
+	const uint64_t count = window_writes(importer), bytes = window_bytes(importer);
+
+	if (importer->pending == ARY_IMPORTER_SWEEP && importer->scanned.is_cut &&
+	    importer->loan_bytes > 0)
+		return (struct load){count - ARY_SCAN_KEYS_MAX, bytes / 2};
+	if (importer->pending != ARY_IMPORTER_NOTHING || importer->has_ended)
+		return (struct load){0, 0};
+	return (struct load){count / 2, bytes / 2};
+}
+
+bool ary_importer_may_run_pending(struct ary_importer *importer)
+{
+	const struct load load = resume_load(importer);
+
+	return ary_importer_is_idle(importer) ||
+	       (importer->sent_count - importer->seen_count <= load.count &&
+		importer->sent_bytes - importer->seen_bytes <= load.bytes);
 }
 
 /* ---- Slots: each holds one write in flight ---- */
@@ -266,10 +298,7 @@ void ary_importer_await(struct ary_importer *importer, void (*wake)(void *contex
 {
 	struct ary_importer_results *results = &importer->results;
 	bool drains = importer->pending != ARY_IMPORTER_NOTHING || importer->has_ended;
-	/* Wakes the importer when half of its writes in flight are done, so that the commit thread
-	 * never runs out of work. */
-	uint64_t left_count = drains ? 0 : window_writes(importer) / 2;
-	uint64_t left_bytes = drains ? 0 : window_bytes(importer) / 2;
+	const struct load left = resume_load(importer);
 
 	importer->step_begin = importer->sent_count;
 	if (!drains && has_room(importer)) {
@@ -277,8 +306,8 @@ void ary_importer_await(struct ary_importer *importer, void (*wake)(void *contex
 		return;
 	}
 	ary_mutex_lock(&results->lock);
-	results->wake_count = importer->sent_count - ary_min_u64(importer->sent_count, left_count);
-	results->wake_bytes = importer->sent_bytes - ary_min_u64(importer->sent_bytes, left_bytes);
+	results->wake_count = importer->sent_count - ary_min_u64(importer->sent_count, left.count);
+	results->wake_bytes = importer->sent_bytes - ary_min_u64(importer->sent_bytes, left.bytes);
 	bool is_ready = results->count >= results->wake_count &&
 			results->bytes >= results->wake_bytes;
 	results->wake = is_ready ? NULL : wake;
