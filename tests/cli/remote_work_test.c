@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: remote compactions and imports report their real outcome, whatever the server responds
- * meanwhile. An import of files is retried if the server was overloaded. */
+ * meanwhile. An import of files is retried if the server was overloaded. A prefix delete waits
+ * while it makes progress. */
 /* Tier: tsan_soak */
 #include <stdio.h>
 #include <stdlib.h>
@@ -307,5 +308,42 @@ TEST(import_reports_the_line_that_failed)
 	assert_non_null(strstr(program.err, "No space left; the lines before it were applied, "
 					    "and perhaps some after the bad line\n"));
 	script_expect(&program, 3, "", "aryavarth: -, line 2: http://127.0.0.1:");
+	script_end(&script);
+}
+
+/* ---- Prefix deletes ---- */
+
+enum { FALLING_COUNTS = 4 };
+
+/* Never answers a DELETE, except to ask for all shards. The number of keys falls a few times. */
+static void answer_with_falling_counts(void *context, const struct stub_request *request,
+				       struct stub_reply *reply)
+{
+	unsigned counts = request->number - 2;
+	char body[32];
+
+	script_note(context, request);
+	snprintf(body, sizeof(body), "{\"count\":%u}",
+		 counts < FALLING_COUNTS ? FALLING_COUNTS - counts : 0);
+	if (request->number == 1)
+		stub_respond(reply, "409 Conflict", "Content-Type: application/problem+json\r\n",
+			     "{\"type\":\"/problems/lives-elsewhere\",\"status\":409}");
+	else if (strcmp(request->method, "DELETE") == 0)
+		reply->hangs = true;
+	else
+		stub_respond(reply, "200 OK", "", body);
+}
+
+TEST(prefix_delete_times_out_only_when_the_number_of_keys_stops_falling)
+{
+	struct script script = {.status = NULL};
+	struct program program;
+
+	script_start(&script, answer_with_falling_counts);
+	RUN(&script, &program, NULL, "rm", "--prefix", "k", script.url, "--timeout-ms=1500");
+	script_expect(&program, 3, "", "timed out, because it made no progress");
+	assert_true(stub_requests(script.stub) > 2 + FALLING_COUNTS);
+	assert_string_equal(script.target,
+			    "/keys?prefix=k&count=true&consistency=stale&shards=all");
 	script_end(&script);
 }

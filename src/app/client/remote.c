@@ -209,11 +209,46 @@ enum ary_exit ary_remote_write(const struct ary_config *config, const struct ary
 	return code;
 }
 
-static enum ary_status send_prefix_delete(struct ary_connection *remote, struct ary_error *err)
+/* A server sends nothing while it deletes a prefix. So a second connection counts the keys. */
+struct delete_progress {
+	struct ary_connection counter;
+	uint64_t keys_min; /* the lowest count so far */
+	bool spans_shards;
+};
+
+static bool has_fewer_keys(void *context)
 {
-	const struct ary_transfer_request request = {.method = ARY_DELETE};
+	const struct ary_transfer_request request = {.method = ARY_GET};
+	struct delete_progress *progress = context;
+	struct ary_connection *counter = &progress->counter;
+	struct ary_error err;
+	uint64_t keys;
+
+	ary_connection_add(counter, "prefix", ary_bytes_of(counter->server.config->prefix));
+	ary_connection_add(counter, "count", ary_bytes_of("true"));
+	ary_connection_add(counter, "consistency", ary_bytes_of("stale"));
+	if (progress->spans_shards)
+		ary_connection_add(counter, "shards", ary_bytes_of("all"));
+	if (ary_connection_request(counter, "/keys", &request, &err) != ARY_OK ||
+	    !ary_reply_number(&counter->transfer.reply, "count", &keys) ||
+	    keys >= progress->keys_min)
+		return false;
+	progress->keys_min = keys;
+	return true;
+}
+
+static enum ary_status send_prefix_delete(struct ary_connection *remote,
+					  struct delete_progress *progress, struct ary_error *err)
+{
+	const struct ary_transfer_request request = {.method = ARY_DELETE,
+						     .has_advanced = has_fewer_keys,
+						     .sink_context = progress,
+						     .is_slow = true};
 	const struct ary_config *config = remote->server.config;
 
+	progress->keys_min = UINT64_MAX;
+	if (progress->spans_shards)
+		ary_connection_add(remote, "shards", ary_bytes_of("all"));
 	ary_connection_add(remote, "prefix", ary_bytes_of(config->prefix));
 	if (config->all)
 		ary_connection_add(remote, "confirm", ary_bytes_of("true"));
@@ -228,13 +263,20 @@ enum ary_exit ary_remote_remove_prefix(const struct ary_config *config, uint64_t
 
 	if (code != ARY_EXIT_OK)
 		return code;
-	enum ary_status status = send_prefix_delete(&remote, &err);
+	struct delete_progress progress = {.spans_shards = false};
+
+	code = ary_connection_open(config, &progress.counter);
+	if (code != ARY_EXIT_OK) {
+		ary_connection_close(&remote);
+		return code;
+	}
+	enum ary_status status = send_prefix_delete(&remote, &progress, &err);
 
 	/* Ask for all shards only if that is needed, because an older server refuses `shards`. */
-	if (ary_connection_got(&remote, ARY_PROBLEM_CROSS_SHARD)) {
-		ary_connection_add(&remote, "shards", ary_bytes_of("all"));
-		status = send_prefix_delete(&remote, &err);
-	}
+	progress.spans_shards = ary_connection_got(&remote, ARY_PROBLEM_CROSS_SHARD);
+	if (progress.spans_shards)
+		status = send_prefix_delete(&remote, &progress, &err);
+	ary_connection_close(&progress.counter);
 	/* The count in the body, not the status, shows that Aryavarth has deleted the keys. An
 	 * error has the count too, if the delete had begun. */
 	if (!ary_reply_number(&remote.transfer.reply, "deleted", deleted_out))

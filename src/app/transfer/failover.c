@@ -18,7 +18,8 @@ enum {
 	PING_MS_MAX = 3000,    /* for its reply, and for a name lookup and a connection */
 	/* After a missed ping, libcurl must first read what has arrived meanwhile. */
 	CATCH_UP_MS = 200,
-	RETRY_MS = 250, /* the pause before a shed read is sent again */
+	RETRY_MS = 250,	       /* the pause before a shed read is sent again */
+	POLLS_PER_TIMEOUT = 3, /* of a request's `has_advanced` */
 };
 
 /* ---- Pings ---- */
@@ -84,6 +85,21 @@ bool ary_transfer_finds_frozen(struct ary_transfer *transfer)
 	if (silent_ms >= SILENCE_MS_MAX)
 		ping_beside(transfer, transfer->ping_ms);
 	return false;
+}
+
+bool ary_transfer_finds_progress(struct ary_transfer *transfer)
+{
+	const struct ary_transfer_request *request = &transfer->request;
+	uint64_t silent_ms = ary_command_now_ms() -
+			     ary_max_u64(transfer->progress_ms, transfer->polled_ms);
+
+	if (request->has_advanced == NULL || transfer->times_sent == 0 ||
+	    silent_ms < transfer->server->timeout_ms / POLLS_PER_TIMEOUT)
+		return false;
+	bool has_advanced = request->has_advanced(request->sink_context);
+
+	transfer->polled_ms = ary_command_now_ms();
+	return has_advanced;
 }
 
 bool ary_transfer_finds_busy(struct ary_transfer *transfer)

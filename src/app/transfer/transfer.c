@@ -121,7 +121,8 @@ static int watch_progress(void *context, curl_off_t get_total, curl_off_t got, c
 
 	(void)get_total;
 	(void)put_total;
-	if (bytes != transfer->progress_bytes || transfer->progress_ms == 0)
+	if (bytes != transfer->progress_bytes || transfer->progress_ms == 0 ||
+	    ary_transfer_finds_progress(transfer))
 		transfer->progress_ms = now_ms;
 	transfer->progress_bytes = bytes;
 	transfer->has_stalled =

@@ -24,7 +24,8 @@
  * source callback, or to a sink callback) or is long, `timeout_ms` limits the time without progress
  * instead. Time spent in these callbacks does not count. A cluster on slow links may need a minute
  * to commit such a body. So unless the user has set --timeout-ms, such a write goes on for up to
- * two minutes without progress, while the node answers pings.
+ * two minutes without progress, while the node answers pings. A request that is silent while it
+ * works can have its progress found out by other means (`has_advanced`).
  *
  * Threads: one for each transfer.
  * Limits: at most 64 KiB of a reply are buffered; a reply that goes to a sink has no limit. */
@@ -69,6 +70,9 @@ struct ary_transfer_request {
 	/* Polled about once a second with `sink_context`. Returns true to abort the transfer. May
 	 * be NULL. */
 	bool (*should_stop)(void *context);
+	/* With `is_slow`: polled with `sink_context` after each third of the timeout in silence.
+	 * Returns whether the server has made progress with the request. May be NULL. */
+	bool (*has_advanced)(void *context);
 	/* no failover: the request is about the node that has got the last request */
 	bool is_pinned;
 	bool is_slow; /* pings prolong this write, whatever its size and its timeout */
@@ -102,6 +106,7 @@ struct ary_transfer {
 	uint64_t progress_ms;
 	uint64_t ping_ms;     /* the timeout of the pings during this attempt; 0: there are none */
 	uint64_t pinged_ms;   /* when the last of them ended; 0: none has */
+	uint64_t polled_ms;   /* when the request's `has_advanced` last returned */
 	bool has_missed_ping; /* it got no reply, and no byte has moved since */
 	bool is_frozen;	      /* a missed ping has ended the attempt */
 	bool is_unresolved;   /* the attempt has timed out in its DNS lookup */

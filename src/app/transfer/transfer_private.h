@@ -25,6 +25,9 @@ bool ary_transfer_has_timed_out(const struct ary_transfer *transfer);
  * frozen. */
 bool ary_transfer_finds_frozen(struct ary_transfer *transfer);
 
+/* Polls the `has_advanced` of a running attempt, if that is due. Returns its result, or false. */
+bool ary_transfer_finds_progress(struct ary_transfer *transfer);
+
 /* Whether a running write may go on, although it has made no progress for its timeout. */
 bool ary_transfer_finds_busy(struct ary_transfer *transfer);
 
