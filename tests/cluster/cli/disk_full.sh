@@ -84,8 +84,15 @@ find_roles
 # Only the leader's disk is full.
 fill_disk "$work/store$leader/filler"
 head -c 100000 /dev/zero | tr '\0' x >"$work/value"
-ask 201 -T "$work/value" "$follow_url/keys/four"
-check "the leader has yielded" has_yielded "$leader"
+# A short value may still find room in the segment's preallocated blocks.
+writes_until_transfer() {
+	curl -s -f -m 30 -T "$work/value" "$follow_url/keys/three" || touch "$work/refused"
+	! claims_leadership "$1"
+}
+full=$leader
+check "the leader yields" wait_for writes_until_transfer "$full"
+check "no write has failed" [ ! -e "$work/refused" ]
+leader=$full
 check "the nodes with room are ready" wait_for are_ready "$follower" "$other"
 is_no_successor() {
 	"$aryavarth" cluster lead "$host:707$leader" --server "$follow_url" 2>&1 |
@@ -93,7 +100,7 @@ is_no_successor() {
 }
 check "the full node cannot be made the leader" wait_for is_no_successor
 rm "$work/store$leader/filler"
-check "the former leader catches up" wait_for has_file "$leader" four value
+check "the former leader catches up" wait_for has_file "$leader" three value
 await_health
 find_roles
 

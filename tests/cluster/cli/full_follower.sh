@@ -88,6 +88,9 @@ rm "$work/store$follower/TERM.tmp"
 fill_disk "$work/store$follower/filler"
 start_node "$follower" --peer-election-ms 3000
 check "the follower starts on a full disk" wait_for is_full
+# The start may have freed preallocated space, and made the file again.
+rm -f "$work/store$follower/TERM.tmp"
+fill_disk "$work/store$follower/filler"
 transfer_leadership "$leader" "$other_url"
 check "the follower becomes passive" wait_for grep -q event=node_passive "$work/log$follower"
 check "the passive follower knows the new leader" \
