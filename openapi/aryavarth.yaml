@@ -8825,6 +8825,11 @@ components:
             total_bytes:
               $ref: '#/components/schemas/Count'
               description: The size of the whole copy. 0 if that is not known.
+            outdated:
+              $ref: '#/components/schemas/Count'
+              description: |
+                Only with `room`. How often the node has had to copy data again, because of a compaction at another
+                node. This rises for as long as the writes during one copy exceed that node's spare disk.
     Stats:
       type: object
       required:

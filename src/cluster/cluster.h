@@ -49,6 +49,9 @@ struct ary_cluster_options {
 	/* The memory budget of the clients' requests; borrowed until the stop. With a memory cap,
 	 * the writes that peers forward are charged to it too. NULL: they are not. */
 	struct ary_budget *flight_bytes;
+	/* The `outdated` of this node's copy (struct ary_copy_progress). It must outlast
+	 * `must_reopen`; borrowed until the stop. */
+	_Atomic uint64_t *outdated_copies;
 	/* Called once, on any thread, if this node needs a snapshot install (a new copy of the
 	 * store), or has room again to repair its log. The caller stops everything and starts
 	 * again. */
@@ -98,10 +101,17 @@ enum {
 	ARY_CLOCK_OFF_MS = 1000,
 };
 
+#define ARY_COPY_OUTDATED_HINT \
+	"the writes during one copy must fit the spare disk of the sender and of the leader; " \
+	"enlarge it, or write less"
+
 /* How much of a store a node has copied. All zero: unknown. */
 struct ary_copy_progress {
 	uint64_t bytes;
 	uint64_t total_bytes; /* 0: the sender does not say */
+	/* How often the node has had to copy data again, because compaction had replaced segments
+	 * of the copy, or dropped the writes that followed it. */
+	uint64_t outdated;
 };
 
 /* How much more a member can hold, by its last report. */

@@ -173,7 +173,7 @@ struct ary_cluster {
 	bool is_stepping_down;
 	bool has_data;
 
-	/* Only the thread that opens the store uses the next two fields. `surviving_tail` has the
+	/* Only the thread that opens the store sets the next two fields. `surviving_tail` has the
 	 * last intact entries of this node's damaged store. `copied_from` is the peer from which
 	 * this node last copied the store. */
 	struct ary_surviving_tail surviving_tail;
@@ -218,7 +218,8 @@ struct ary_cluster {
 	uint64_t transfer_due_ms; /* when an unfit leader may try the next transfer */
 	uint64_t announce_ms;	  /* when to send the commit index to the followers; 0: never */
 	bool is_announce_due;
-	uint64_t trial_ms; /* when this passive node next tries a write; UINT64_MAX: never */
+	uint64_t awaited_due_ms; /* when to update the store's awaited seq */
+	uint64_t trial_ms;	 /* when this passive node next tries a write; UINT64_MAX: never */
 	/* the group commit being replicated; its `last` is 0 if there is none */
 	struct ary_replicator_group group;
 	uint64_t group_first;
@@ -337,6 +338,10 @@ bool ary_cluster_handle_copy_progress(struct ary_cluster *cluster, size_t from,
  * member is during its snapshot install. Threads: the commit thread. */
 void ary_cluster_advance_replicated_seq(struct ary_cluster *cluster);
 
+/* Periodically sets the store's awaited seq (store/raftlog/raft_log.h). Only the leader awaits
+ * members, so the followers keep their history. Threads: the commit thread. */
+void ary_cluster_update_awaited_seq(struct ary_cluster *cluster, uint64_t now_ms);
+
 /* Sets ERR to NOT_LEADER, with a text that says why no write can be stored now. */
 void ary_cluster_explain_unavailable(struct ary_cluster *cluster, struct ary_error *err);
 
@@ -440,6 +445,9 @@ ARY_MUST_CHECK enum ary_status ary_cluster_copy_from(struct ary_cluster *cluster
  * nothing while the disk is too full for that file. Threads: the commit thread. */
 ARY_MUST_CHECK enum ary_status ary_cluster_begin_copy(struct ary_cluster *cluster, uint64_t term,
 						      struct ary_error *err);
+
+/* Counts that compaction at another node has outdated this node's copy, or a part of it. */
+void ary_cluster_note_outdated_copy(struct ary_cluster *cluster);
 
 /* This is `store_vote` of struct ary_raft_driver. Sets `vote`, even if it cannot be stored.
  * Threads: the commit thread. */

@@ -7,6 +7,7 @@
 #include "base/number.h"
 #include "cluster/cluster_private.h"
 #include "store/core/log_cursor.h"
+#include "store/feed/feed.h"
 #include "store/raftlog/raft_log.h"
 
 /* Writes the uncommitted entries of the open store, or at least its last entry, to the file
@@ -56,6 +57,17 @@ static enum ary_status try_to_keep_tail(struct ary_cluster *cluster, struct ary_
 	return ary_kept_file_remove(cluster->root, err);
 }
 
+/* Whether this node has opened a copy, and has not got the writes that were made meanwhile,
+ * although it has room for them. */
+static bool is_copy_outdated(struct ary_cluster *cluster)
+{
+	uint64_t missed_seq = atomic_load(&cluster->missed_seq);
+
+	return cluster->copied_from != cluster->options.peers.self &&
+	       cluster->room.own.stop == ARY_ROOM_NO_STOP &&
+	       (missed_seq == 0 || ary_visibility_seq(atomic_load(&cluster->store)) < missed_seq);
+}
+
 enum ary_status ary_cluster_begin_copy(struct ary_cluster *cluster, uint64_t term,
 				       struct ary_error *err)
 {
@@ -84,6 +96,10 @@ enum ary_status ary_cluster_begin_copy(struct ary_cluster *cluster, uint64_t ter
 		status = ary_node_write(cluster->root, &node, err);
 	if (status != ARY_OK)
 		return status;
+	if (is_copy_outdated(cluster))
+		ary_cluster_note_outdated_copy(cluster);
+	else
+		*cluster->options.outdated_copies = 0;
 	ary_diag(ARY_DIAG_WARN, "too_far_behind", "hint=\"this node copies the store again\"");
 	cluster->options.must_reopen(cluster->options.context);
 	return ARY_OK;
@@ -139,6 +155,7 @@ enum ary_status ary_cluster_heal(struct ary_cluster *cluster, struct ary_error *
 	if (cluster->node.cluster == 0)
 		return ARY_CORRUPT;
 	ary_diag_failure(ARY_DIAG_WARN, "store_damaged", err);
+	*cluster->options.outdated_copies = 0;
 	enum ary_status status = find_surviving_tail(cluster, err);
 	if (status == ARY_OK && !cluster->surviving_tail.is_complete)
 		status = rejoin_as_new_node(cluster, err);

@@ -370,6 +370,7 @@ static uint64_t run_once(struct ary_cluster *cluster)
 	ary_read_index_tick(&cluster->read_index, now);
 	ary_cluster_broadcast_progress(cluster, now);
 	ary_cluster_advance_replicated_seq(cluster);
+	ary_cluster_update_awaited_seq(cluster, now);
 	ary_cluster_advance_catch_up(cluster);
 	ary_peer_health_check(cluster, now);
 	ary_clock_skew_tick(cluster, now);

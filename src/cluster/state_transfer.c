@@ -240,6 +240,7 @@ struct copy {
 	uint64_t source_id; /* the sender's id */
 	struct ary_copy_stream stream;
 	struct ary_file *lock_file;
+	uint64_t held_bytes; /* what the last attempt got from this sender; 0 once compared */
 	uint64_t report_due_ms;
 	struct ary_error *err;
 };
@@ -285,12 +286,29 @@ static void note_data(struct ary_cluster *cluster, bool has_data)
 	ary_mutex_unlock(&cluster->lock);
 }
 
+void ary_cluster_note_outdated_copy(struct ary_cluster *cluster)
+{
+	uint64_t count = ++*cluster->options.outdated_copies;
+
+	/* A copy that never ends breaks off about once a second. */
+	if ((count & (count - 1)) == 0)
+		ary_diag(ARY_DIAG_WARN, "copy_outdated",
+			 "count=%" PRIu64 " hint=\"" ARY_COPY_OUTDATED_HINT "\"", count);
+}
+
 static void report_progress(void *context)
 {
 	struct copy *copy = context;
 	const struct ary_copy_stream *stream = &copy->stream;
+
+	/* The sender has replaced segments that this node had got already. */
+	if (stream->received_bytes > 0 && stream->kept_bytes < copy->held_bytes) {
+		ary_cluster_note_outdated_copy(copy->cluster);
+		copy->held_bytes = 0;
+	}
 	const struct ary_copy_progress progress = {stream->kept_bytes + stream->received_bytes,
-						   stream->total_bytes};
+						   stream->total_bytes,
+						   *copy->cluster->options.outdated_copies};
 	uint64_t now_ms = ary_monotonic_ms(copy->cluster->options.env);
 
 	if (now_ms < copy->report_due_ms && progress.bytes != progress.total_bytes)
@@ -455,6 +473,7 @@ enum ary_status ary_cluster_copy_from(struct ary_cluster *cluster, size_t from, 
 		return status;
 	ary_mutex_lock(&cluster->lock);
 	copy.source_id = cluster->by_peer[from].hello.id;
+	copy.held_bytes = copy.source_id == cluster->node.source_id ? cluster->copied.bytes : 0;
 	ary_mutex_unlock(&cluster->lock);
 	ary_link_allow_pauses(stream->link);
 	stream->block = ary_alloc(ARY_COPY_BLOCK_BYTES);

@@ -288,9 +288,9 @@ static bool has_lost_data_locked(const struct ary_cluster *cluster, size_t peer)
 void ary_cluster_broadcast_copy_progress(struct ary_cluster *cluster,
 					 struct ary_copy_progress progress)
 {
-	const uint64_t numbers[] = {progress.bytes, progress.total_bytes};
+	const uint64_t numbers[] = {progress.bytes, progress.total_bytes, progress.outdated};
 	struct ary_buf frame = {0};
-	bool fits = ary_wire_put_numbers(&frame, ARY_FRAME_COPY_PROGRESS, numbers, 2);
+	bool fits = ary_wire_put_numbers(&frame, ARY_FRAME_COPY_PROGRESS, numbers, 3);
 
 	ary_mutex_lock(&cluster->lock);
 	cluster->copied = progress;
@@ -312,6 +312,8 @@ bool ary_cluster_handle_copy_progress(struct ary_cluster *cluster, size_t from,
 	progress.total_bytes = ary_wire_number(&wire);
 	if (wire.is_bad)
 		return false;
+	/* Version 0.5.0 does not send this number, which then reads as 0. */
+	progress.outdated = ary_wire_number(&wire);
 	ary_mutex_lock(&cluster->lock);
 	cluster->by_peer[from].hello.copied = progress;
 	ary_mutex_unlock(&cluster->lock);
@@ -355,6 +357,38 @@ static void add_room_locked(const struct ary_cluster *cluster, size_t peer,
 					: ary_less_u64(room->keys_bytes_max, room->keys_bytes),
 		.stop = room->stop,
 	};
+}
+
+/* On the leader: whether the member PEER is copying a store, or answers and takes entries. */
+static bool is_awaited_locked(const struct ary_cluster *cluster, size_t peer, uint64_t now_ms)
+	ARY_REQUIRES(&cluster->lock)
+{
+	const struct ary_follower_reply *reply = &cluster->by_peer[peer].reply;
+	struct ary_cluster_member member = {.is_copying = false};
+
+	add_copy_locked(cluster, peer, &member);
+	bool has_stopped = reply->is_full ||
+			   cluster->by_peer[peer].report.room.stop != ARY_ROOM_NO_STOP;
+	return member.is_copying || (reply->heard_ms != 0 && !has_stopped &&
+				     now_ms < reply->heard_ms + ARY_AWAITED_SILENCE_MS_MAX);
+}
+
+void ary_cluster_update_awaited_seq(struct ary_cluster *cluster, uint64_t now_ms)
+{
+	const struct ary_view *view = &cluster->view;
+	uint64_t seq = UINT64_MAX;
+
+	if (now_ms < cluster->awaited_due_ms)
+		return;
+	cluster->awaited_due_ms = now_ms + ARY_REPORT_MS;
+	ary_mutex_lock(&cluster->lock);
+	for (size_t peer = 0; view->is_leader && peer < ARY_PEERS_MAX; peer++) {
+		if (view->ids[peer] != 0 && peer != cluster->options.peers.self &&
+		    is_awaited_locked(cluster, peer, now_ms))
+			seq = ary_min_u64(seq, view->match_seqs[peer]);
+	}
+	ary_mutex_unlock(&cluster->lock);
+	ary_raft_log_set_awaited_seq(atomic_load(&cluster->store), seq);
 }
 
 /* Appends PEER to the members of OUT. */

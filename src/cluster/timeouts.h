@@ -133,6 +133,8 @@ enum {
 	ARY_COPY_STOPPED_MS = 2000,
 	/* A copy fails if the other node is silent for this long. */
 	ARY_COPY_SILENCE_MS_MAX = 30000,
+	/* The leader spares less of its log for a member that has been silent for this long. */
+	ARY_AWAITED_SILENCE_MS_MAX = 10000,
 };
 
 /* Shutdown */
@@ -165,6 +167,7 @@ ARY_SHORTER(ARY_ROOM_AGE_MS + ARY_REPORT_MS, ARY_TRANSFER_MS, "a full leader yie
 ARY_SHORTER(ARY_REPORT_MS, ARY_STALL_MS, "followers hear of a stall in time");
 ARY_SHORTER(ARY_STALL_MS, ARY_QUORUM_TIMEOUT_MS, "a stall is reported before its write fails");
 ARY_SHORTER(ARY_FULL_BACKOFF_MS, ARY_QUORUM_TIMEOUT_MS, "an entry is resent before it fails");
+ARY_SHORTER(ARY_ELECTION_MS_MAX, ARY_AWAITED_SILENCE_MS_MAX, "a member on a slow link is awaited");
 ARY_SHORTER(ARY_READ_OVERLAP_MS, ARY_READ_RESEND_MS, "new reads do not wait for a resend");
 
 #undef ARY_SHORTER

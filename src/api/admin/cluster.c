@@ -60,12 +60,14 @@ const char *ary_report_role(const struct ary_cluster_state *state, size_t peer,
 	return state->members[peer].is_voter || state->is_forming ? "follower" : "joining";
 }
 
-static json_t *describe_copy(struct ary_copy_progress progress)
+static json_t *describe_copy(struct ary_copy_progress progress, unsigned details)
 {
 	json_t *root = json_object();
 
 	ary_json_number(&root, "bytes", progress.bytes);
 	ary_json_number(&root, "total_bytes", progress.total_bytes);
+	if ((details & ARY_REPORT_ROOM) != 0)
+		ary_json_number(&root, "outdated", progress.outdated);
 	return root;
 }
 
@@ -115,7 +117,8 @@ static json_t *describe(const struct ary_cluster_state *state, size_t peer,
 		ary_json_set(&root, "room", describe_room(&member->room));
 	if ((details & ARY_REPORT_PROGRESS) != 0)
 		ary_json_set(&root, "copying",
-			     member->is_copying ? describe_copy(member->copied) : json_null());
+			     member->is_copying ? describe_copy(member->copied, details)
+						: json_null());
 	return root;
 }
 
@@ -320,7 +323,8 @@ static bool read_member(const json_t *object, struct ary_cluster_member *member)
 		.has_lost_data = json_is_true(json_object_get(object, "data_lost")),
 		.is_lagging = json_is_true(json_object_get(object, "lagging")),
 		.is_copying = json_is_object(copying),
-		.copied = {number_of(copying, "bytes"), number_of(copying, "total_bytes")},
+		.copied = {number_of(copying, "bytes"), number_of(copying, "total_bytes"),
+			   number_of(copying, "outdated")},
 		.room = read_room(json_object_get(object, "room")),
 	};
 	const char *version = json_string_value(json_object_get(object, "version"));

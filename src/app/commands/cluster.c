@@ -182,6 +182,10 @@ static void report_copy(const struct ary_cluster_member *member)
 			 copied->bytes);
 	else
 		ary_warn("%s is still joining: it is copying the store", member->address);
+	if (copied->outdated > 0)
+		ary_warn("compaction has outdated the copy of %s %" PRIu64
+			 " time%s: " ARY_COPY_OUTDATED_HINT,
+			 member->address, copied->outdated, copied->outdated > 1 ? "s" : "");
 }
 
 /* Warns about a problem of member PEER, other than its room. Returns whether it has warned.

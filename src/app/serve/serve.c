@@ -450,6 +450,7 @@ static enum ary_exit run_store(struct serve *serve)
 /* With --peers, opens the peer port and starts connecting to the other nodes. */
 static enum ary_status start_cluster(struct serve *serve, struct ary_error *err)
 {
+	static _Atomic uint64_t outdated_copies;
 	struct ary_cluster_options *options = &serve->cluster_options;
 
 	if (options->peers.count == 0)
@@ -457,6 +458,7 @@ static enum ary_status start_cluster(struct serve *serve, struct ary_error *err)
 	options->env = ary_env_posix();
 	options->version = PACKAGE_VERSION;
 	options->flight_bytes = ary_api_flight_bytes(serve->api);
+	options->outdated_copies = &outdated_copies;
 	options->must_reopen = request_restart;
 	options->damaged = on_damage;
 	options->failed = on_failure;

@@ -8,8 +8,10 @@
 #include "store/space/space.h"
 
 enum {
-	/* Spared stale bytes may take 1/SPARED_DIVISOR of the space that the live data leaves. */
-	SPARED_DIVISOR = 4,
+	/* Of the space that the live data leaves, an absent member gets 1/ABSENT_DIVISOR. */
+	ABSENT_DIVISOR = 4,
+	/* An awaited member gets all but this many segments, so merges begin before a stall. */
+	MARGIN_SEGMENTS = 2,
 	/* A snapshot install is cheaper than a replay of more stale bytes than the live data has.
 	 * But the node loses its history, so a small store counts as having this size. */
 	LIVE_BYTES_MIN = 256 << 20,
@@ -20,12 +22,17 @@ enum {
 	POLL_MS = 10,
 };
 
-static uint64_t spared_bytes_max(const struct ary_store *store)
+/* Returns how many stale bytes may be spared for a member. */
+static uint64_t spared_bytes_max(const struct ary_store *store, bool is_awaited)
 {
 	uint64_t live_bytes = atomic_load(&store->segments.live_bytes);
 	uint64_t free_bytes = ary_less_u64(ary_space_capacity_bytes(store),
 					   live_bytes + ary_space_reserve_bytes(store));
-	return ary_min_u64(free_bytes / SPARED_DIVISOR, ary_max_u64(live_bytes, LIVE_BYTES_MIN));
+	uint64_t margin_bytes = MARGIN_SEGMENTS * ary_min_u64(ary_space_rotate_bytes(store),
+							      store->options.rotate_bytes);
+	uint64_t bytes = ary_max_u64(free_bytes / ABSENT_DIVISOR,
+				     is_awaited ? ary_less_u64(free_bytes, margin_bytes) : 0);
+	return ary_min_u64(bytes, ary_max_u64(live_bytes, LIVE_BYTES_MIN));
 }
 
 /* Returns the seq of the last entry, committed or not, in the segments up to I. */
@@ -52,10 +59,13 @@ size_t ary_catch_up_spare(const struct ary_store *store, bool spares_nothing)
 	size_t count = table->count;
 	if (!store->is_replicated)
 		return count;
-	uint64_t bytes_max = spares_nothing ? 0 : spared_bytes_max(store);
 	uint64_t bytes = 0;
-	while (count > 0 && bytes < bytes_max && is_needed(store, count - 1))
+	while (!spares_nothing && count > 0 && is_needed(store, count - 1)) {
+		bool is_awaited = last_seq(store, count - 1) > ary_raft_log_awaited_seq(store);
+		if (bytes >= spared_bytes_max(store, is_awaited))
+			break;
 		bytes += ary_segment_entry_stale_bytes(table->ordered[--count], UINT64_MAX);
+	}
 	return count == table->count && !ary_raft_log_is_committed(store) ? count - 1 : count;
 }
 

@@ -8,7 +8,10 @@
  *
  * Limits: segments are spared from the newest backwards, until their stale bytes reach a limit that
  * follows the volume and the live data. A member that lacks more needs a snapshot install. The
- * spared segments then have the writes that are made during that install.
+ * spared segments then have the writes that are made during that install. So the limit is nearly
+ * all spare space for an awaited member, although that costs history.
+ *
+ * When writes stall, the spared segments are merged only if the others do not free enough.
  *
  * Nothing is spared with --full, or on a full disk. Nor is anything spared for a member whose
  * disk is full: after deletes and a compaction, that member copies the smaller store.

@@ -102,8 +102,24 @@ static void list_segments(struct run *run)
 	ary_rwlock_unlock(&table->lock);
 }
 
-/* Picks the merges of a pass. Lowers the threshold until they free WANTED_BYTES, which writes lack.
- * Threads: the commit thread's. */
+/* Picks among the oldest COUNT segments. Lowers the threshold until WANTED_BYTES are freed. */
+static void pick_among(struct run *run, size_t count, struct ary_picker_limits limits,
+		       uint64_t wanted_bytes)
+{
+	run->count = count;
+	if (count > 0 && run->usage[count - 1].active &&
+	    ary_segment_entry_stale_bytes(run->candidates[count - 1], run->retain_ms) == 0)
+		run->count--;
+	ary_picker_pick(run->usage, run->count, &limits, &run->pick);
+	while (run->pick.gain_bytes < wanted_bytes && limits.percent > 0) {
+		ary_pick_release(&run->pick);
+		limits.percent /= 2;
+		ary_picker_pick(run->usage, run->count, &limits, &run->pick);
+	}
+}
+
+/* Picks the merges of a pass, which must free WANTED_BYTES, because writes lack them. Threads: the
+ * commit thread's. */
 static void pick_segments(struct run *run, uint64_t wanted_bytes)
 {
 	struct ary_store *store = run->store;
@@ -112,22 +128,18 @@ static void pick_segments(struct run *run, uint64_t wanted_bytes)
 	enum ary_space_level level = ary_space_level(store);
 	run->is_urgent = wanted_bytes > 0;
 	bool spares_nothing = run->effort == ARY_EFFORT_FULL ||
-			      ary_space_yields(level, ARY_SPACE_SPARED_LOG, run->is_urgent);
+			      ary_space_yields(level, ARY_SPACE_SPARED_LOG, false);
 	limits.input_bytes_max = wants_archive(run) ? free_bytes / INPUT_DIVISOR + 1 : 0;
 	run->retain_ms = ary_space_yields(level, ARY_SPACE_TOMBSTONES, run->is_urgent)
 				 ? UINT64_MAX
 				 : ary_compactor_retain_ms(store, run->effort);
 	list_segments(run);
-	run->count = ary_catch_up_spare(store, spares_nothing);
-	if (run->count > 0 && run->usage[run->count - 1].active &&
-	    ary_segment_entry_stale_bytes(run->candidates[run->count - 1], run->retain_ms) == 0)
-		run->count--;
-	ary_picker_pick(run->usage, run->count, &limits, &run->pick);
-	while (run->pick.gain_bytes < wanted_bytes && limits.percent > 0) {
-		ary_pick_release(&run->pick);
-		limits.percent /= 2;
-		ary_picker_pick(run->usage, run->count, &limits, &run->pick);
-	}
+	pick_among(run, ary_catch_up_spare(store, spares_nothing), limits, wanted_bytes);
+	if (run->pick.gain_bytes >= wanted_bytes || spares_nothing ||
+	    !ary_space_yields(level, ARY_SPACE_SPARED_LOG, true))
+		return;
+	ary_pick_release(&run->pick);
+	pick_among(run, ary_catch_up_spare(store, true), limits, wanted_bytes);
 }
 
 static void release(struct run *run)

@@ -163,6 +163,16 @@ void ary_raft_log_set_replicated_seq(struct ary_store *store, uint64_t seq)
 	store->callbacks.consider_compaction(store);
 }
 
+uint64_t ary_raft_log_awaited_seq(const struct ary_store *store)
+{
+	return store->committer.raft_log->awaited_seq;
+}
+
+void ary_raft_log_set_awaited_seq(struct ary_store *store, uint64_t seq)
+{
+	store->committer.raft_log->awaited_seq = seq;
+}
+
 void ary_raft_log_compact_at(struct ary_store *store, uint64_t seq)
 {
 	store->committer.raft_log->compact_seq = seq;

@@ -100,6 +100,11 @@ void ary_raft_log_become_leader(struct ary_store *store);
 uint64_t ary_raft_log_replicated_seq(const struct ary_store *store);
 void ary_raft_log_set_replicated_seq(struct ary_store *store, uint64_t seq);
 
+/* The members that are catching up or copying have the entries up to the *awaited seq*. Compaction
+ * spares more for them than for an absent member. UINT64_MAX: there is no such member. */
+uint64_t ary_raft_log_awaited_seq(const struct ary_store *store);
+void ary_raft_log_set_awaited_seq(struct ary_store *store, uint64_t seq);
+
 /* Makes the compactor check for work when the replicated seq reaches SEQ. Replaces the SEQ of an
  * earlier call. */
 void ary_raft_log_compact_at(struct ary_store *store, uint64_t seq);

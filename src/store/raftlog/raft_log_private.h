@@ -15,6 +15,7 @@ struct ary_raft_log {
 	uint64_t whole_seq;
 	uint64_t whole_generation;
 	uint64_t replicated_seq;
+	uint64_t awaited_seq;
 	uint64_t compact_seq; /* see ary_raft_log_compact_at; 0: no compaction waits */
 	struct ary_members members;
 	/* the uncommitted Members record with `next_seq`, found when the store was opened */

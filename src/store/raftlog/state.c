@@ -11,6 +11,7 @@ struct ary_raft_log *ary_raft_log_create(void)
 {
 	struct ary_raft_log *raft_log = ARY_NEW(struct ary_raft_log);
 	raft_log->replicated_seq = UINT64_MAX;
+	raft_log->awaited_seq = UINT64_MAX;
 	return raft_log;
 }
 

@@ -3,7 +3,7 @@
 # Promise: a snapshot install omits the stale values that were spared for a lost node. It resumes
 # inside a file after a kill, and outlasts a compaction. `cluster` shows its progress, and does not
 # yet call the node a follower. If a purge outdates the snapshot, the node votes only after the next
-# install. A slow write does not make `cluster add` fail.
+# install, and `cluster` says why. A slow write does not make `cluster add` fail.
 # Tier: tsan_soak
 # shellcheck disable=SC2154 # set by shell.sh and cluster.sh
 
@@ -109,6 +109,19 @@ expect 0 cluster add "$host:7073" --server "$url_1"
 # The copy of that node is outdated when it ends.
 check "the new node's copy begins" wait_for has_first_mib 3
 purge
+head -c 5000000 /dev/urandom >larger
+check "a larger value is stored" ask_retrying 201 -T larger "$url_1/keys/larger"
+purge
+# Only the second copy gets this far.
+truncate -s 4M stuck
+says_why() {
+	"$aryavarth" cluster --server "$1" 2>&1 | grep -q "outdated the copy of $host:7073 1 time:"
+}
+for url in "$url_1" "$url_3"; do
+	check "$url says why the node copies again" wait_for says_why "$url"
+done
+check "/cluster?progress gets 200 again" ask_retrying 200 "$url_1/cluster?progress"
+check "the count needs the parameter room" [ "$(count outdated body)" -eq 0 ]
 rm stuck
 has_voted() {
 	[ "$(count "event=member_votes address=$host:7073" log1)" -eq 2 ]

@@ -3,9 +3,10 @@
  *
  *   LD_PRELOAD=.../stuck_write.so STUCK_WRITE_FILE=FILE PROGRAM...
  *
- * While FILE exists, a pwrite at an offset of 1 MiB or more waits. */
+ * While FILE exists, a pwrite waits if its offset is at least 1 MiB plus the size of FILE. */
 #include <stdint.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <sys/uio.h>
 #include <time.h>
 #include <unistd.h>
@@ -15,8 +16,10 @@ enum { OFFSET_MIN = 1 << 20, POLL_NS = 20000000 };
 ssize_t pwrite(int fd, const void *buf, size_t n, off_t offset)
 {
 	const char *path = getenv("STUCK_WRITE_FILE");
+	struct stat file;
 
-	while (offset >= OFFSET_MIN && path != NULL && access(path, F_OK) == 0)
+	while (offset >= OFFSET_MIN && path != NULL && stat(path, &file) == 0 &&
+	       offset >= OFFSET_MIN + file.st_size)
 		nanosleep(&(struct timespec){.tv_nsec = POLL_NS}, NULL);
 	/* NOLINTNEXTLINE(performance-no-int-to-ptr): an iovec has no const */
 	return pwritev(fd, &(struct iovec){(void *)(uintptr_t)buf, n}, 1, offset);

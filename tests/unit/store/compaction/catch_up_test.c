@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: in a cluster, compaction spares the entries that a member lacks, within a limit that the
- * volume sets. It drops them when all members have them, also if no write follows. */
+ * volume sets. A member that copies or catches up gets nearly all spare space. Compaction drops
+ * the entries when all members have them, also if no write follows. */
 /* Tier: tsan */
 #include <string.h>
 
 #include "lib/cluster/node.h"
+#include "lib/sim/env.h"
 #include "lib/test.h"
 #include "store/commit/commit.h"
 #include "store/raftlog/raft_log.h"
@@ -150,4 +152,52 @@ TEST(disk_space_limits_the_entries_kept_for_a_lagging_member)
 	store_test_set(&node.test, "measures", "the free space");
 	compact();
 	assert_int_equal(base(), seq - 12);
+}
+
+static void set_awaited(struct ary_store *store, struct ary_job *job)
+{
+	ary_raft_log_set_awaited_seq(store, *(const uint64_t *)job->context);
+}
+
+/* As above. An absent member lacks all values, and an awaited one the last 15. */
+TEST(awaited_member_gets_more_than_an_absent_one)
+{
+	node.test.options.rotate_bytes = VALUE_BYTES;
+	fault_env_set_space(node.test.faults, UINT64_C(23) * VALUE_BYTES, UINT64_C(1) << 20);
+	open_leader();
+	uint64_t awaited = overwrite(20) - 15;
+	node_reopen(&node);
+	replicate(0);
+	ary_commit_run_job(node.test.store,
+			   &(struct ary_job){.run = set_awaited, .context = &awaited});
+	node_become_leader(&node, 3);
+	store_test_set(&node.test, "measures", "the free space");
+	compact();
+	assert_int_equal(base(), awaited);
+}
+
+/* The volume has room for 90 values. Only stalled writes start a compaction. */
+TEST(stalled_writes_take_the_spared_log_last)
+{
+	static struct sim_env sim;
+
+	sim_env_init_durable(&sim);
+	sim.volume_bytes = UINT64_C(100) * VALUE_BYTES;
+	node.test.options.env = &sim.env;
+	node.test.options.rotate_bytes = VALUE_BYTES;
+	node.test.options.segment_bytes_min = VALUE_BYTES;
+	node.test.options.batch_bytes_max = VALUE_BYTES;
+	node.test.options.disk_reserve_bytes = UINT64_C(10) * VALUE_BYTES;
+	node.test.options.compact_stale_bytes = sim.volume_bytes;
+	open_leader();
+	uint64_t seq = overwrite(50);
+	replicate(seq);
+	ary_commit_run_job(node.test.store, &(struct ary_job){.run = set_awaited, .context = &seq});
+	overwrite(60);
+	assert_int_equal(base(), seq);
+	overwrite(60);
+	assert_true(base() > seq);
+	assert_int_equal(ary_store_close(node.test.store, NULL), ARY_OK);
+	node.test.store = NULL;
+	sim_env_release(&sim);
 }
