@@ -29,6 +29,11 @@ static bool lacks_memory(const struct ary_cluster_member *member)
 	return member->room.stop == ARY_ROOM_STOP_MEMORY;
 }
 
+static bool is_missing(const struct ary_cluster_member *member)
+{
+	return member->is_voter && !member->is_connected;
+}
+
 static void append_members(const struct ary_cluster_state *state, const char *label,
 			   bool (*is_named)(const struct ary_cluster_member *member),
 			   struct ary_error *err)
@@ -36,7 +41,7 @@ static void append_members(const struct ary_cluster_state *state, const char *la
 	for (size_t i = 0; i < state->count; i++) {
 		size_t size = strlen(err->text);
 
-		if (!is_named(&state->members[i]))
+		if (state->members[i].is_learner || !is_named(&state->members[i]))
 			continue;
 		if (snprintf(err->text + size, sizeof(err->text) - size, "%s %s", label,
 			     state->members[i].address) < 0)
@@ -49,6 +54,7 @@ void ary_cluster_name_full(const struct ary_cluster_state *state, struct ary_err
 {
 	append_members(state, "; full disks:", ary_cluster_lacks_disk, err);
 	append_members(state, "; full memory:", lacks_memory, err);
+	append_members(state, "; missing:", is_missing, err);
 }
 
 void ary_cluster_explain_unavailable(struct ary_cluster *cluster, struct ary_error *err)

@@ -187,7 +187,7 @@ const char *ary_cluster_own_full_resource(const struct ary_cluster_state *state)
 /* Whether the disk of MEMBER has no room for values. */
 bool ary_cluster_lacks_disk(const struct ary_cluster_member *member);
 
-/* Appends to the text of ERR which members lack disk space, and which have stopped for memory. */
+/* Appends to the text of ERR which voters lack disk space, have stopped for memory, or are down. */
 void ary_cluster_name_full(const struct ary_cluster_state *state, struct ary_error *err);
 
 /* Leadership transfer for a shutdown: if this node is the leader, lets its followers catch up, and

@@ -11,6 +11,7 @@
 #include "cluster/timeouts.h"
 #include "store/raftlog/capacity.h"
 #include "store/raftlog/raft_log.h"
+#include "store/space/space.h"
 
 enum {
 	/* A node reports again when it has used this fraction of its room. */
@@ -300,20 +301,22 @@ static void measure(struct ary_cluster *cluster)
 	struct ary_room_state *state = &cluster->room;
 	struct ary_store *store = store_of(cluster);
 	struct ary_room room = ary_capacity_measure(store);
+	uint64_t now_ms = ary_cluster_now_ms(cluster);
 
 	if (room.stop == ARY_ROOM_NO_STOP || room.seq != state->own.seq)
 		state->stopped_ms = 0;
 	else if (state->stopped_ms == 0)
-		state->stopped_ms = ary_cluster_now_ms(cluster);
+		state->stopped_ms = now_ms;
 	room.stop = find_stop(cluster, &room);
-	if (room.stop == ARY_ROOM_STOP_MEMORY && state->own.stop != room.stop)
-		ary_diag(ARY_DIAG_ERROR, "replication_stopped",
-			 "hint=\"this node has no memory for more keys; raise its limit, or delete "
-			 "keys\"");
+	if (room.stop != ARY_ROOM_NO_STOP && state->own.stop != room.stop)
+		ary_diag(
+			ARY_DIAG_ERROR, "replication_stopped",
+			"full=%s hint=\"give this node more room, or delete keys at another node\"",
+			room.stop == ARY_ROOM_STOP_DISK ? "disk" : "memory");
 	state->own = room;
-	state->measured_ms = ary_cluster_now_ms(cluster);
+	state->measured_ms = now_ms;
 	state->measured_seq = ary_visibility_seq(store);
-	state->measured_bytes = atomic_load(&store->counters.appended_bytes);
+	state->measured_bytes = ary_space_appended_bytes(store);
 	state->is_outdated = false;
 	note_report(cluster, cluster->options.peers.self, &room);
 	broadcast(cluster, &room);
@@ -324,7 +327,7 @@ void ary_room_update(struct ary_cluster *cluster)
 {
 	const struct ary_room_state *state = &cluster->room;
 	struct ary_store *store = store_of(cluster);
-	uint64_t bytes = atomic_load(&store->counters.appended_bytes) - state->measured_bytes;
+	uint64_t bytes = ary_space_appended_bytes(store) - state->measured_bytes;
 	bool is_short = state->own.value_bytes < SHORT_BYTES;
 
 	if (state->is_outdated || bytes > state->own.value_bytes / REPORT_DIVISOR ||
@@ -408,15 +411,15 @@ bool ary_room_wants_copy(struct ary_cluster *cluster, uint64_t leader, bool is_n
 {
 	struct ary_room_state *state = &cluster->room;
 
-	if (!is_needed && (state->stopped_ms == 0 ||
-			   state->measured_ms < state->stopped_ms + ARY_COPY_STOPPED_MS))
+	if (!is_needed && state->stopped_ms == 0)
 		return false;
 	const struct ary_room_report report = ary_room_report_of(cluster, leader);
 	if (report.id == 0)
 		return is_needed && ary_cluster_lacks(cluster, ary_cluster_peer_of(cluster, leader),
 						      ARY_PROTOCOL_ROOM);
 	if (!is_needed)
-		return ary_room_policy_prefers_copy(&state->own, &report.room);
+		return ary_room_policy_prefers_copy(&state->own, &report.room,
+						    state->measured_ms - state->stopped_ms);
 	state->stranded_seq = state->own.seq;
 	return ary_room_policy_fit_copy(&state->own, &report.room) == ARY_ROOM_NO_STOP;
 }

@@ -2,6 +2,7 @@
 #include "cluster/room_policy.h"
 
 #include "base/number.h"
+#include "cluster/timeouts.h"
 
 enum {
 	/* A leader yields only to nodes that have this much more room than it needs. Equal boxes
@@ -112,12 +113,16 @@ enum ary_room_stop ary_room_policy_fit_copy(const struct ary_room *own,
 
 /* The follower's history and stale data do not count as room. If they did, a disk that another
  * program fills for a moment would cost the follower its history. */
-bool ary_room_policy_prefers_copy(const struct ary_room *own, const struct ary_room *leader)
+bool ary_room_policy_prefers_copy(const struct ary_room *own, const struct ary_room *leader,
+				  uint64_t stopped_ms)
 {
 	uint64_t reserve_bytes =
 		ary_min_u64(own->reserve_bytes, own->capacity_bytes / COPY_RESERVE_DIVISOR);
+	/* Entries leave the slack free, so only another program takes it. */
+	bool is_crowded = own->free_bytes < COPY_SLACK_BYTES / 2;
 
 	if (own->stop == ARY_ROOM_NO_STOP ||
+	    stopped_ms < (is_crowded ? ARY_COPY_CROWDED_MS : ARY_COPY_STOPPED_MS) ||
 	    ary_room_policy_fit_copy(own, leader) != ARY_ROOM_NO_STOP)
 		return false;
 	if (own->stop == ARY_ROOM_STOP_MEMORY)

@@ -41,8 +41,9 @@ bool ary_room_policy_is_unfit(const struct ary_voter_rooms *voters, size_t voter
 enum ary_room_stop ary_room_policy_fit_copy(const struct ary_room *own,
 					    const struct ary_room *leader);
 
-/* Whether the stopped follower OWN should copy the store of LEADER, although the log still has the
- * entries. That is so once deletes have made the data small enough. */
-bool ary_room_policy_prefers_copy(const struct ary_room *own, const struct ary_room *leader);
+/* Whether the follower OWN, which has been stopped for STOPPED_MS, should copy the store of LEADER,
+ * although the log still has the entries. That is so once deletes have made the data fit. */
+bool ary_room_policy_prefers_copy(const struct ary_room *own, const struct ary_room *leader,
+				  uint64_t stopped_ms);
 
 #endif

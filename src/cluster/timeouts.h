@@ -131,6 +131,8 @@ enum {
 	ARY_COPY_RESUME_MS_MAX = 5000,
 	/* A full follower waits this long before a copy, as its disk may still be filling. */
 	ARY_COPY_STOPPED_MS = 2000,
+	/* It waits this long if another program has filled its disk, perhaps only for a moment. */
+	ARY_COPY_CROWDED_MS = 60000,
 	/* A copy fails if the other node is silent for this long. */
 	ARY_COPY_SILENCE_MS_MAX = 30000,
 	/* The leader spares less of its log for a member that has been silent for this long. */

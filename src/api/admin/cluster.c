@@ -197,18 +197,18 @@ static enum ary_status check_can_serve(const struct ary_cluster_state *state, st
 {
 	const char *resource = ary_cluster_own_full_resource(state);
 
-	/* Only a follower reports the leader's full disk here. The leader itself reports it in the
-	 * "disk" check of /readyz. */
-	if (state->stall == ARY_STALL_LEADER_FULL && state->leader != state->self)
-		return ary_fail(err, ARY_BUSY,
-				"the disk of the leader, %s, is full; deletes are still accepted",
-				state->members[state->leader].address);
 	/* A full follower is not ready: it cannot store the next write, and its linearizable reads
 	 * would then time out. */
 	if (resource != NULL && state->leader != state->self)
 		return ary_fail(err, ARY_BUSY,
 				"this node's %s is full, so it replicates no more writes",
 				resource);
+	/* Only a follower reports the leader's full disk here. The leader itself reports it in the
+	 * "disk" check of /readyz. */
+	if (state->stall == ARY_STALL_LEADER_FULL && state->leader != state->self)
+		return ary_fail(err, ARY_BUSY,
+				"the disk of the leader, %s, is full; deletes are still accepted",
+				state->members[state->leader].address);
 	if (state->lag_ms > LAG_MS_MAX)
 		return ary_fail(err, ARY_BUSY, "this node lags %llu seconds behind the leader",
 				(unsigned long long)state->lag_ms / 1000);

@@ -136,9 +136,10 @@ enum ary_step ary_consistency_finish(struct ary_api *api, struct ary_call *call)
 		return step;
 	ary_cluster_describe(api->cluster, &state);
 	const char *resource = ary_cluster_own_full_resource(&state);
-	char cause[32] = "";
+	char cause[64] = "";
 	if (resource != NULL)
-		(void)snprintf(cause, sizeof(cause), ", and its %s is full", resource);
+		(void)snprintf(cause, sizeof(cause), ", and its %s is full; ask another node",
+			       resource);
 	(void)ary_fail(&err, call->read_index.request.status,
 		       "this node cannot confirm that it has the latest writes%s; "
 		       "?consistency=stale %s what it has",

@@ -156,14 +156,14 @@ static bool report_full_nodes(const struct ary_cluster_state *state)
 		bool is_full = report_full(state, peer);
 
 		voters += member->is_voter;
-		full += member->is_voter && is_full;
+		full += member->is_voter && (is_full || !member->is_connected);
 		stopped += member->is_voter && peer != state->leader &&
-			   ary_cluster_full_resource(member) != NULL;
+			   (ary_cluster_full_resource(member) != NULL || !member->is_connected);
 		is_any = is_any || is_full;
 	}
-	if (stopped > 0 && 2 * stopped >= voters)
+	if (is_any && 2 * stopped >= voters)
 		ary_warn("no quorum has room, so nothing can be written");
-	else if (full > 0 && 2 * full >= voters)
+	else if (is_any && 2 * full >= voters)
 		ary_warn("no quorum has room for values; free some space, or delete keys");
 	return is_any;
 }

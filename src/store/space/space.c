@@ -304,6 +304,11 @@ void ary_space_note_appended(struct ary_store *store, uint64_t bytes)
 		space->largest_bytes = active_bytes;
 }
 
+uint64_t ary_space_appended_bytes(const struct ary_store *store)
+{
+	return atomic_load(&store->space->appended_bytes);
+}
+
 /* ---- Merges ---- */
 
 void ary_space_claim(struct ary_store *store, uint64_t bytes, uint64_t gain_bytes)

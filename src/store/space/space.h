@@ -49,8 +49,9 @@ void ary_space_recount(struct ary_store *store);
 void ary_space_precount(struct ary_store *store);
 void ary_space_take_precount(struct ary_store *store);
 
-/* Counts BYTES that were appended to the log. */
+/* Counts BYTES that were appended to the log. The second returns their sum since the open. */
 void ary_space_note_appended(struct ary_store *store, uint64_t bytes);
+uint64_t ary_space_appended_bytes(const struct ary_store *store);
 
 /* As of the last measurement: the capacity, the size that it allows a segment, the reserve that
  * values leave, and the free space that the file system reports (0: unknown). Threads: any. */

@@ -104,6 +104,17 @@ check "the former leader catches up" wait_for has_file "$leader" three value
 await_health
 find_roles
 
+# The leader has more space, and values come faster than the periodic reports.
+mount -o remount,size=80m "$work/store$leader" || exit 1
+command curl -s -f --fail-early -X PUT --data-binary "@$work/value" -w '%{http_code}\n' \
+	"$lead_url/keys/many/[1-500]" >"$work/out"
+check "values get 507 in the end" has out '^507$'
+for number in $follower $other; do
+	check "node $number still has its reserve" \
+		[ "$(df -k --output=avail "$work/store$number" | tail -n 1)" -gt 3072 ]
+done
+check "deletes lead out" ask_retrying 200 -X DELETE "$lead_url/keys?prefix=many/"
+
 # One key is written again and again. Compactions must make room for it, on all nodes.
 head -c 1000000 /dev/zero | tr '\\0' x >"$work/value"
 put() {

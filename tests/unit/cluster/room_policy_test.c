@@ -4,6 +4,7 @@
 /* Tier: tsan */
 #include "cluster/room_policy.h"
 
+#include "cluster/timeouts.h"
 #include "lib/test.h"
 
 #define MIB (UINT64_C(1) << 20)
@@ -132,17 +133,29 @@ TEST(stopped_follower_copies_only_when_deletes_have_made_the_data_fit)
 
 	own.stop = ARY_ROOM_STOP_DISK;
 	assert_int_equal(ary_room_policy_fit_copy(&own, &leader), ARY_ROOM_NO_STOP);
-	assert_false(ary_room_policy_prefers_copy(&own, &leader));
+	assert_false(ary_room_policy_prefers_copy(&own, &leader, ARY_COPY_CROWDED_MS));
 	leader.live_bytes = 21 * MIB;
-	assert_true(ary_room_policy_prefers_copy(&own, &leader));
+	assert_true(ary_room_policy_prefers_copy(&own, &leader, ARY_COPY_CROWDED_MS));
 	leader.keys_bytes = 41 * MIB;
 	assert_int_equal(ary_room_policy_fit_copy(&own, &leader), ARY_ROOM_STOP_MEMORY);
-	assert_false(ary_room_policy_prefers_copy(&own, &leader));
+	assert_false(ary_room_policy_prefers_copy(&own, &leader, ARY_COPY_CROWDED_MS));
 	own.stop = ARY_ROOM_STOP_MEMORY;
 	leader.keys_bytes = 31 * MIB;
-	assert_false(ary_room_policy_prefers_copy(&own, &leader));
+	assert_false(ary_room_policy_prefers_copy(&own, &leader, ARY_COPY_CROWDED_MS));
 	leader.keys_bytes = 30 * MIB;
-	assert_true(ary_room_policy_prefers_copy(&own, &leader));
+	assert_true(ary_room_policy_prefers_copy(&own, &leader, ARY_COPY_CROWDED_MS));
 	leader.live_bytes = 50 * MIB;
 	assert_int_equal(ary_room_policy_fit_copy(&own, &leader), ARY_ROOM_STOP_DISK);
+}
+
+TEST(follower_waits_longer_before_a_copy_if_another_program_has_filled_its_disk)
+{
+	struct ary_room own = room(0, 30), leader = room(90, 90);
+
+	own.stop = ARY_ROOM_STOP_DISK;
+	leader.live_bytes = MIB;
+	assert_false(ary_room_policy_prefers_copy(&own, &leader, ARY_COPY_CROWDED_MS - 1));
+	own.free_bytes = MIB;
+	assert_false(ary_room_policy_prefers_copy(&own, &leader, ARY_COPY_STOPPED_MS - 1));
+	assert_true(ary_room_policy_prefers_copy(&own, &leader, ARY_COPY_STOPPED_MS));
 }
