@@ -107,7 +107,7 @@ find_roles
 # The leader has more space, and values come faster than the periodic reports.
 mount -o remount,size=80m "$work/store$leader" || exit 1
 command curl -s -f --fail-early -X PUT --data-binary "@$work/value" -w '%{http_code}\n' \
-	"$lead_url/keys/many/[1-500]" >"$work/out"
+	"$lead_url/keys/many/[1-500]" >"$work/out" || true
 check "values get 507 in the end" has out '^507$'
 for number in $follower $other; do
 	check "node $number still has its reserve" \
