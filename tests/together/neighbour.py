@@ -60,7 +60,7 @@ VALUES = {
     **dict.fromkeys(("add", "remove", "replace", "by", "lead"), ["127.0.0.1:1"]),
     **dict.fromkeys(("reverse", "count", "confirm", "history", "fence", "lock", "renew", "follow",
                      "full", "copy", "required", "verbose", "reads", "traffic", "restoring",
-                     "memory", "progress"), [""]),
+                     "memory", "progress", "room"), [""]),
     "exclude": ["data"], "contains": ["/", "N", "JSON", "places", "nowhere"]}
 PLACES = '{"p/":{"state":"away","at":"http://127.0.0.1:1","move":1}}'
 FORM_TYPE = "multipart/form-data; boundary=cut"
