@@ -238,7 +238,7 @@ def count_member(node, replica):
     node.count_start()
     node.is_settled = has_replicated
     with node.count("cluster status"):
-        node.ask("GET", "/cluster?progress").expect(200)
+        node.ask("GET", "/cluster?progress&room").expect(200)
         node.site.run("cluster", "--server", node.admin_url)
     count_service(node)
 

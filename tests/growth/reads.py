@@ -65,7 +65,8 @@ LINEAR_READS = [*LINEAR_TARGETS, LOCAL_COMMAND, "places"]
 NOT_RUN = {
     "is part of every job, because it ends the count": ["/livez", "/livez?verbose"],
     "selects a report or a shard, and no keys": ["/compact?run", "/places?peer"],
-    "runs in the dimensions of a cluster": ["/cluster", "/cluster?progress", "cluster"],
+    "runs in the dimensions of a cluster": ["/cluster", "/cluster?progress", "/cluster?room",
+                                            "cluster"],
     "writes": ["set", "rm", "incr", "expire", "patch", "import", "restore", "lock"],
     "reads the same feed as export --prefix": ["run"],
     "works on the whole store": ["serve", "compact", "verify", "salvage", "backup"],
