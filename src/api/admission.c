@@ -251,7 +251,7 @@ static enum ary_step check_body(struct ary_api *api, struct ary_call *call)
 		return request->has_length && request->length > 0 ? ary_admission_refuse_body(call)
 								  : ARY_STEP_GO_ON;
 	}
-	if (call->action->take != NULL) {
+	if (call->action->take != NULL || call->is_inner) {
 		call->body_bytes_max = UINT64_MAX;
 		return ARY_STEP_GO_ON;
 	}

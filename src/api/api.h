@@ -39,6 +39,9 @@ struct ary_api_options {
 	uint64_t cache_bytes;	 /* the store is a cache of this size; 0: it evicts nothing */
 	bool awaits_data;	 /* see api/message/await_data.h */
 	bool is_encrypted;	 /* clients use https:// */
+	/* For app/client/inner_server.h. The store answers as it is, also during a restore: nothing
+	 * is proxied, and a value is stored as it comes, whatever its type or its key. */
+	bool is_inner;
 };
 
 /* The server's lifecycle phase. */

@@ -124,6 +124,7 @@ static void enter(struct ary_api *api, struct ary_call *call)
 {
 	call->method = ary_method_parse(call->request.method);
 	call->usage.api = api;
+	call->is_inner = api->options.is_inner;
 	ary_call_note_fields(call);
 	ary_request_id_take(&api->request_ids, call);
 	ary_timing_begin(api, call);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "api/message/date.h"
+#include "app/client/inner_server.h"
 #include "app/help.h"
 #include "app/options/console.h"
 #include "app/options/resources.h"
@@ -90,7 +91,7 @@ static enum ary_exit run(const struct ary_command *command, struct ary_config *c
 		ary_diag_set_clock(format_time);
 	ary_resources_apply(command->bit, config);
 	enum ary_exit code = ary_served_options_inherit(command->bit, config);
-	return code == ARY_EXIT_OK ? command->run(config) : code;
+	return code == ARY_EXIT_OK ? ary_inner_server_stop(command->run(config)) : code;
 }
 
 /* Sets *OUT to the index of the command in WORDS: the first word that is neither an option nor an

@@ -158,13 +158,15 @@ enum ary_status ary_server_start(const struct ary_server_options *options, struc
 	struct ary_loop_options loop_options = {.server = options, .api = api};
 	unsigned connections_max = options->connections_max + options->surplus_max;
 	enum ary_status status;
-	int listen_fd;
+	int listen_fd = -1;
 
 	ARY_CHECK(options->loops > 0 && options->connections_max > 0);
-	status = ary_net_listen(&options->listen, &listen_fd, bound_out, err);
-	if (status != ARY_OK)
-		return status;
-	ary_buffers_bound_first_window(listen_fd);
+	if (bound_out != NULL) {
+		status = ary_net_listen(&options->listen, &listen_fd, bound_out, err);
+		if (status != ARY_OK)
+			return status;
+		ary_buffers_bound_first_window(listen_fd);
+	}
 	server = ary_alloc(sizeof(*server) + options->loops * sizeof(server->loops[0]));
 	ary_wait_group_init(&server->flight);
 	server->api = api;
@@ -190,6 +192,19 @@ enum ary_status ary_server_start(const struct ary_server_options *options, struc
 	}
 	*out = server;
 	return ARY_OK;
+}
+
+int ary_server_connect(struct ary_server *server)
+{
+	int ends[2];
+
+	if (ary_net_open_pair(ends, NULL) != ARY_OK)
+		return -1;
+	if (give(server, ends[1]))
+		return ends[0];
+	ary_net_close(ends[0]);
+	ary_net_close(ends[1]);
+	return -1;
 }
 
 /* The close of a listener resets the connections in its backlog, whose clients may have sent a

@@ -63,10 +63,14 @@ struct ary_server_options {
 	unsigned tls_connections_max; /* with TLS: most open connections, including watchers */
 };
 
-/* Listens and serves API (borrowed). *BOUND_OUT is the address in use. Returns owned. */
+/* Listens and serves API (borrowed). *BOUND_OUT is the address in use. Without BOUND_OUT, the
+ * server does not listen, and only ary_server_connect reaches it. Returns owned. */
 ARY_MUST_CHECK enum ary_status ary_server_start(const struct ary_server_options *options,
 						struct ary_api *api, struct ary_address *bound_out,
 						struct ary_server **out, struct ary_error *err);
+
+/* Returns one end of a socket pair, owned, whose other end is a client of SERVER. -1: no room. */
+int ary_server_connect(struct ary_server *server);
 
 /* How many connections are served at once, with the memory that there is now. */
 unsigned ary_server_connections_max(const struct ary_server *server);

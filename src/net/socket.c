@@ -436,12 +436,20 @@ bool ary_net_replace(int fd, int with_fd)
 	return result >= 0;
 }
 
+enum ary_status ary_net_open_pair(int ends[2], struct ary_error *err)
+{
+	return socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends) == 0
+		       ? ARY_OK
+		       : ary_fail_errno(err, errno, "cannot make a pair of sockets");
+}
+
 enum ary_status ary_net_open_dead(int *fd_out, struct ary_error *err)
 {
 	int ends[2];
+	enum ary_status status = ary_net_open_pair(ends, err);
 
-	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends) != 0)
-		return ary_fail_errno(err, errno, "cannot make a pair of sockets");
+	if (status != ARY_OK)
+		return status;
 	ary_net_close(ends[1]);
 	*fd_out = ends[0];
 	return ARY_OK;

@@ -84,6 +84,10 @@ int ary_net_duplicate(int fd);
  * failure. */
 ARY_MUST_CHECK bool ary_net_replace(int fd, int with_fd);
 
+/* Opens two non-blocking sockets that are connected to each other. The caller owns both ENDS. Fails
+ * with BUSY if the process is out of descriptors. */
+ARY_MUST_CHECK enum ary_status ary_net_open_pair(int ends[2], struct ary_error *err);
+
 /* Opens a dead socket: reads return EOF, and writes fail. The caller owns the descriptor *FD_OUT.
  * Fails with BUSY if the process is out of descriptors. */
 ARY_MUST_CHECK enum ary_status ary_net_open_dead(int *fd_out, struct ary_error *err);

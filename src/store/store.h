@@ -320,10 +320,6 @@ void ary_store_submit(struct ary_store *store, struct ary_write *write);
  * `context` of WRITE, so the caller need not set them. */
 enum ary_status ary_store_write(struct ary_store *store, struct ary_write *write);
 
-/* As ary_store_write, but queues WRITE by SUBMIT. */
-enum ary_status ary_write_await(void (*submit)(struct ary_store *store, struct ary_write *write),
-				struct ary_store *store, struct ary_write *write);
-
 /* Raises the store's high-water mark of time to at least AT_LEAST_MS, and returns the mark. No
  * record has a later time, not even one that a compaction has dropped. The raised mark survives a
  * restart once a write submitted after this call is stored. */

@@ -132,7 +132,8 @@ enum ary_step ary_admin_stats(struct ary_api *api, struct ary_call *call)
 		server.jwt = ary_describe_issuers(api, issuers);
 	ary_issuers_unref(issuers);
 	ary_store_stats(ary_api_store(api), &stats);
-	ary_report_write_stats(&call->response, api->options.version, &stats, &server);
+	ary_report_write_stats(&call->response, api->options.version, &stats,
+			       call->is_inner ? NULL : &server);
 	return ARY_STEP_RESPOND;
 }
 

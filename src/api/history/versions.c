@@ -41,7 +41,8 @@ static const char *name_of(enum ary_op op)
 	return op == ARY_OP_RM ? "Rm" : "Expire";
 }
 
-bool ary_versions_append(struct ary_buf *out, const struct ary_record *record)
+/* Appends RECORD, a version of a key, as a JSON object without the value. */
+static bool append_version(struct ary_buf *out, const struct ary_record *record)
 {
 	const struct ary_value value = {.time_ms = record->time_ms,
 					.attributes = record->attributes};
@@ -63,7 +64,7 @@ static bool add_version(void *context, const struct ary_record *record)
 
 	list->last = record->seq;
 	return (text->size == 0 || ary_buf_append(text, ary_bytes_of(","))) &&
-	       ary_versions_append(text, record);
+	       append_version(text, record);
 }
 
 static enum ary_status find_versions(struct ary_history_request *request,

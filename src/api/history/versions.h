@@ -17,8 +17,4 @@ void ary_versions_finish_list(struct ary_api *api, struct ary_call *call);
 enum ary_step ary_versions_get(struct ary_api *api, struct ary_call *call);
 void ary_versions_finish_get(struct ary_api *api, struct ary_call *call);
 
-/* Appends RECORD, a version of a key, as a JSON object without the value. Returns false if out of
- * memory; partial text may have been appended. */
-ARY_MUST_CHECK bool ary_versions_append(struct ary_buf *out, const struct ary_record *record);
-
 #endif

@@ -42,7 +42,7 @@ enum ary_step ary_form_check(struct ary_api *api, struct ary_call *call)
 	struct ary_error err;
 	enum ary_status status;
 
-	if (!ary_multipart_is_form(call->put.type))
+	if (!ary_multipart_is_form(call->put.type) || call->is_inner)
 		return ARY_STEP_GO_ON;
 	if (call->put.encoding.size > 0) {
 		status = ary_fail(&err, ARY_UNSUPPORTED, "the form has a Content-Encoding");

@@ -420,7 +420,7 @@ enum ary_step ary_kv_prepare(struct ary_api *api, struct ary_call *call, enum ar
 	call->is_brief = true;
 	if (call->is_lock && op == ARY_WRITE_SET)
 		return ary_pin_mark(call, ary_buf_view(&call->put.meta));
-	return ary_pin_begin(api, call);
+	return call->is_inner ? ARY_STEP_PARK : ary_pin_begin(api, call);
 }
 
 static enum ary_step put(struct ary_api *api, struct ary_call *call)

@@ -45,7 +45,7 @@ static enum ary_step check_type(struct ary_call *call)
 	enum ary_step step = read_text(call, ARY_FIELD_CONTENT_TYPE, "Content-Type",
 				       ARY_PROBLEM_BAD_CONTENT_TYPE, &call->put.type);
 
-	call->put.sniffs_type = is_form(call->put.type);
+	call->put.sniffs_type = is_form(call->put.type) && !call->is_inner;
 	return step;
 }
 

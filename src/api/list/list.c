@@ -63,7 +63,7 @@ static void add_link(struct ary_api *api, struct ary_call *call, enum ary_list_f
 	struct ary_bytes prefix;
 	bool fits;
 
-	if (next.size == 0)
+	if (next.size == 0 || call->is_inner)
 		return;
 	prefix = ary_forwarded_prefix(call);
 	fits = ary_buf_append(&link, ary_bytes_of("<")) && ary_buf_append(&link, prefix) &&

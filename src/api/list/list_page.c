@@ -6,6 +6,7 @@
 #include "api/auth/authorize.h"
 #include "api/list/needle.h"
 #include "store/core/scan_prefixes.h"
+#include "store/placement/placement.h"
 
 enum {
 	/* A page ends after scanning this many index entries, even if it is not full. Expired keys
@@ -68,7 +69,8 @@ static bool take_item(void *context, struct ary_bytes key, uint64_t seq)
 	(void)seq;
 	if (!ary_store_key_in_prefixes(page->readable, key))
 		return true;
-	if (!search_key(page, key))
+	if (!search_key(page, key) ||
+	    (page->call->is_inner && ary_placements_is_hidden(page->store, key)))
 		return skip_key(page, key);
 	size_t folded = folded_size(page->query, key);
 

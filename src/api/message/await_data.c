@@ -24,7 +24,8 @@ static bool is_new(struct ary_api *api)
 bool ary_await_data_is_due(struct ary_api *api)
 {
 	/* In this order, because the flag also ends the time as a new store. */
-	return is_new(api) || ary_store_is_restoring(ary_api_store(api));
+	return !api->options.is_inner &&
+	       (is_new(api) || ary_store_is_restoring(ary_api_store(api)));
 }
 
 const char *ary_await_data_hint(struct ary_api *api)

@@ -357,6 +357,7 @@ struct ary_call {
 	struct ary_request request;
 	bool is_over_limit;  /* above the connection limit: only health probes are answered */
 	bool is_waiter;	     /* it waits for a change once it is parked, here or at another shard */
+	bool is_inner;	     /* as in the API's options */
 	bool is_for_probes;  /* arrived on the probe port, which answers only probes */
 	struct ary_buf body; /* the request body; the http layer appends to it */
 	/* limit of the whole body, set by ary_api_admit; 0: no body is allowed */

@@ -42,7 +42,7 @@ static void add_key(json_t **root, struct ary_bytes key)
  * the key is too long. */
 static struct ary_bytes key_of(const struct ary_call *call, const struct ary_problem *problem)
 {
-	if (call->route != NULL && call->route->has_key &&
+	if (call->route != NULL && call->route->has_key && !call->is_inner &&
 	    problem != ary_problem(ARY_PROBLEM_KEY_TOO_LONG))
 		return call->key;
 	return (struct ary_bytes){NULL, 0};
@@ -66,7 +66,8 @@ static json_t *make(struct ary_call *call, const struct ary_problem *problem, co
 	json_t *root = json_pack("{s:s+, s:s, s:i}", "type", "/problems/", problem->slug, "title",
 				 problem->title, "status", (int)problem->status);
 
-	log_failure(problem, id, detail);
+	if (!call->is_inner)
+		log_failure(problem, id, detail);
 	if (detail[0] != '\0')
 		ary_json_text(&root, "detail", detail);
 	if (id.size > 0)

@@ -26,7 +26,7 @@ enum ary_step ary_proxy_to(struct ary_api *api, struct ary_call *call,
 {
 	enum ary_step step;
 
-	if (placement->state == ARY_PLACEMENT_HERE)
+	if (placement->state == ARY_PLACEMENT_HERE || call->is_inner)
 		return ARY_STEP_GO_ON;
 	if (placement->state == ARY_PLACEMENT_UNKNOWN)
 		return ary_problem_respond(call, ARY_PROBLEM_PLACEMENT_UNKNOWN, "%s", "");

@@ -6,7 +6,7 @@
 
 #include "api/history/undo.h"
 #include "api/message/uri.h"
-#include "app/client/local.h"
+#include "app/client/inner_server.h"
 #include "app/options/console.h"
 #include "log/record.h"
 
@@ -231,13 +231,6 @@ enum ary_status ary_change_stream_get(struct ary_change_stream *changes,
 	return get(changes, &older, visit, context, err);
 }
 
-void ary_change_stream_warn_prefix(struct ary_bytes prefix)
-{
-	ary_warn("the keys below '%.*s' are left out: their history of that time was not kept, "
-		 "because of --history-except",
-		 (int)prefix.size, (const char *)prefix.data);
-}
-
 bool ary_change_stream_warn_excepted(const struct ary_change_stream *changes)
 {
 	const char *header = ary_transfer_header(&changes->transfer, ARY_UNDO_EXCEPT_HEADER);
@@ -249,7 +242,9 @@ bool ary_change_stream_warn_excepted(const struct ary_change_stream *changes)
 
 		if (ary_percent_decode(text, &storage, &prefix) != ARY_OK)
 			prefix = text;
-		ary_change_stream_warn_prefix(prefix);
+		ary_warn("the keys below '%.*s' are left out: their history of that time was not "
+			 "kept, because of --history-except",
+			 (int)prefix.size, (const char *)prefix.data);
 		ary_buf_release(&storage);
 	}
 	return *header != '\0';
@@ -282,14 +277,13 @@ enum ary_exit ary_change_stream_read(const struct ary_config *config,
 				     const struct ary_change_query *query, ary_change_visit visit,
 				     void *context, struct ary_change *mark_out)
 {
-	struct ary_change_stream changes;
+	struct ary_change_stream changes = {.lines = 0};
 	struct ary_error err;
-	enum ary_status status =
-		ary_change_stream_open(config, config->server, config->timeout_ms, &changes, &err);
+	enum ary_exit code = ary_inner_server_reach(config, ARY_LOCAL_READ, &changes.server);
 
-	if (status != ARY_OK)
-		return ary_complain(ARY_EXIT_STORE, "%s", err.text);
-	status = ary_change_stream_get(&changes, query, visit, context, &err);
+	if (code != ARY_EXIT_OK)
+		return code;
+	enum ary_status status = ary_change_stream_get(&changes, query, visit, context, &err);
 	if (changes.broke_off && query->store_id != 0)
 		explain_abort(&changes, query, &err);
 	if (status == ARY_OK && mark_out != NULL)
@@ -298,9 +292,10 @@ enum ary_exit ary_change_stream_read(const struct ary_config *config,
 		ary_warn("the output is incomplete: the token may not read all of these keys");
 	if (status == ARY_OK && changes.mark.elsewhere)
 		ary_warn(ARY_SHARD_WARNING "%s",
-			 is_undo(query) ? ". Their keys are not undone; that needs a time in "
-					  "--at, and the permission stats"
-					: "");
+			 is_undo(query) && config->on_server
+				 ? ". Their keys are not undone; that needs a time in "
+				   "--at, and the permission stats"
+				 : "");
 	ary_change_stream_close(&changes);
 	if (status == ARY_CANCELLED)
 		return ARY_EXIT_STORE;

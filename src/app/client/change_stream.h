@@ -85,13 +85,10 @@ ARY_MUST_CHECK enum ary_status ary_change_stream_get(struct ary_change_stream *c
 
 void ary_change_stream_close(struct ary_change_stream *changes);
 
-/* Warns that an undo or export has left out the keys with the excepted PREFIX. */
-void ary_change_stream_warn_prefix(struct ary_bytes prefix);
-
 /* Warns of each excepted prefix that the last reply names. Returns whether there was any. */
 bool ary_change_stream_warn_excepted(const struct ary_change_stream *changes);
 
-/* Opens a stream to CONFIG's server, runs QUERY, and closes the stream. Prints any error. If VISIT
+/* Opens a stream to CONFIG's store, runs QUERY, and closes the stream. Prints any error. If VISIT
  * returns false, fails without a message. Warns if the reply left out keys that the token may not
  * read, or that other shards own. After a success, *MARK_OUT (may be NULL) has the final Mark. */
 enum ary_exit ary_change_stream_read(const struct ary_config *config,

@@ -5,21 +5,16 @@
 #include <stdio.h>
 
 #include "api/message/uri.h"
-#include "app/client/local.h"
 #include "app/options/console.h"
 
 /* Aryavarth never sends a longer page, so a longer reply is from some other web server. */
 enum { PAGE_BYTES_MAX = 16 * 1024 * 1024 };
 
-enum ary_exit ary_connection_open(const struct ary_config *config, struct ary_connection *out)
+enum ary_exit ary_connection_open(const struct ary_config *config, enum ary_local_use use,
+				  struct ary_connection *out)
 {
-	struct ary_error err;
-
 	*out = (struct ary_connection){.path = {.size = 0}};
-	if (ary_endpoint_open(config, config->server, config->timeout_ms, &out->server, &err) !=
-	    ARY_OK)
-		return ary_complain(ARY_EXIT_STORE, "%s", err.text);
-	return ARY_EXIT_OK;
+	return ary_inner_server_reach(config, use, &out->server);
 }
 
 void ary_connection_close(struct ary_connection *connection)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The connection of one data command to the server of --server, and the messages for its failures.
+/* The connection of one data command to its server, and the messages for its failures.
  *
  * The functions that return an exit code print errors to standard error; callers only pass the code
  * on. Threads: one. */
@@ -7,8 +7,9 @@
 #define ARY_APP_CLIENT_CONNECTION_H
 
 #include "api/message/problem.h"
-#include "app/transfer/transfer.h"
+#include "app/client/inner_server.h"
 #include "app/command.h"
+#include "app/transfer/transfer.h"
 #include "change/change.h"
 
 /* The caller allocates this, and does not move it. */
@@ -16,14 +17,16 @@ struct ary_connection {
 	struct ary_endpoint server;
 	struct ary_transfer transfer;
 	struct ary_buf page; /* see ary_connection_collect */
+	bool lacks_memory;   /* the next request is incomplete, and will fail */
 	/* Private. */
 	struct ary_buf query; /* of the next request */
-	bool lacks_memory;    /* `query` is incomplete */
 	struct ary_buf path;
 };
 
-/* Borrows CONFIG until the close. Close OUT only after ARY_EXIT_OK. */
-enum ary_exit ary_connection_open(const struct ary_config *config, struct ary_connection *out);
+/* Connects to CONFIG's server, or to the inner server of its directory, which is opened for USE.
+ * Borrows CONFIG until the close. Close OUT only after ARY_EXIT_OK. */
+enum ary_exit ary_connection_open(const struct ary_config *config, enum ary_local_use use,
+				  struct ary_connection *out);
 void ary_connection_close(struct ary_connection *connection);
 
 /* Appends the parameter NAME=VALUE to the next request, with VALUE percent-encoded. If memory

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Reads history as change lines, from a server or a directory: either the lines that undo all
- * changes since a point in time, or the whole state at that time. store/history/undo.h describes
- * the lines. */
+/* Reads history as change lines: either the lines that undo all changes since a point in time, or
+ * the whole state at that time. store/history/undo.h describes the lines. */
 #ifndef ARY_APP_CLIENT_HISTORY_LINES_H
 #define ARY_APP_CLIENT_HISTORY_LINES_H
 
@@ -17,10 +16,9 @@ enum ary_exit ary_history_lines_parse_at(const struct ary_config *config,
 
 /* Calls VISIT for each line about a key under CONFIG's --prefix, and then for the final Mark line.
  * With IS_UNDO, the lines undo the changes since --at; otherwise they are the whole state at that
- * time. Reads STORE, or CONFIG's server if STORE is NULL. Prints any error. If VISIT returns false,
- * fails without a message. After a success, *MARK_OUT (may be NULL) has the final Mark. */
-enum ary_exit ary_history_lines_read(const struct ary_config *config, struct ary_store *store,
-				     bool is_undo, ary_change_visit visit, void *context,
+ * time. The rest is as for ary_change_stream_read. */
+enum ary_exit ary_history_lines_read(const struct ary_config *config, bool is_undo,
+				     ary_change_visit visit, void *context,
 				     struct ary_change *mark_out);
 
 #endif

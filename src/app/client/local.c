@@ -178,6 +178,8 @@ bool ary_local_check_owner(struct ary_store *store, struct ary_bytes prefix)
 
 enum ary_exit ary_local_refuse_moved(struct ary_store *store, struct ary_bytes key)
 {
+	if (store == NULL)
+		return ARY_EXIT_OK;
 	struct ary_placements *placements = ary_placements_hold(store);
 	const struct ary_placement *placement = ary_placements_find(placements, key);
 	enum ary_exit code = ARY_EXIT_OK;
@@ -192,22 +194,6 @@ enum ary_exit ary_local_refuse_moved(struct ary_store *store, struct ary_bytes k
 enum ary_exit ary_local_conflict(struct ary_bytes key, uint64_t if_seq)
 {
 	return ary_console_miss(if_seq == 0 ? "Key exists" : "Revision does not match", key);
-}
-
-enum ary_exit ary_local_report_change(const struct ary_change *change, enum ary_status status,
-				      const struct ary_error *err)
-{
-	if (status == ARY_NOT_FOUND)
-		return ary_console_miss("Key not found", change->key);
-	if (status == ARY_CONFLICT)
-		return ary_local_conflict(change->key, change->if_seq);
-	return ary_local_refused(err);
-}
-
-enum ary_exit ary_local_removed_some(uint64_t deleted, const struct ary_error *err)
-{
-	return ary_complain(ARY_EXIT_STORE, "%s; keys deleted before that: %" PRIu64, err->text,
-			    deleted);
 }
 
 enum ary_exit ary_local_refused(const struct ary_error *err)
@@ -231,14 +217,17 @@ static void show_compaction(struct ary_store *store)
 		ary_console_progress("compacting", report.scanned_bytes, report.selected_bytes);
 }
 
-enum ary_status ary_local_compact(struct ary_store *store, bool full,
-				  struct ary_compaction_report *out)
+void ary_local_compact_if_due(struct ary_store *store, const struct ary_config *config)
 {
 	struct ary_latch latch;
-	struct ary_compaction_request request = {.full = full,
-						 .done = compaction_done,
-						 .context = &latch};
+	struct ary_compaction_request request = {.done = compaction_done, .context = &latch};
+	struct ary_stats stats;
 
+	ary_store_compaction_report(store, &request.report);
+	ary_store_stats(store, &stats);
+	if (request.report.state != ARY_COMPACTION_RUNNING &&
+	    (config->compact_stale_bytes == 0 || stats.stale_bytes < config->compact_stale_bytes))
+		return;
 	ary_latch_init(&latch);
 	ary_store_compact(store, &request);
 	while (!ary_latch_wait_ms(&latch, PROGRESS_MS))
@@ -246,20 +235,6 @@ enum ary_status ary_local_compact(struct ary_store *store, bool full,
 	ary_latch_wait_and_release(&latch);
 	ary_console_progress("compacting", request.report.selected_bytes,
 			     request.report.selected_bytes);
-	*out = request.report;
-	return out->status;
-}
-
-void ary_local_compact_if_due(struct ary_store *store, const struct ary_config *config)
-{
-	struct ary_compaction_report report;
-	struct ary_stats stats;
-
-	ary_store_compaction_report(store, &report);
-	ary_store_stats(store, &stats);
-	if (report.state != ARY_COMPACTION_RUNNING &&
-	    (config->compact_stale_bytes == 0 || stats.stale_bytes < config->compact_stale_bytes))
-		return;
-	if (ary_local_compact(store, false, &report) != ARY_OK)
-		ary_diag_failure(ARY_DIAG_WARN, "compaction_failed", &report.error);
+	if (request.report.status != ARY_OK)
+		ary_diag_failure(ARY_DIAG_WARN, "compaction_failed", &request.report.error);
 }

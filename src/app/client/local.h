@@ -11,7 +11,6 @@
 #include "app/command.h"
 #include "app/options/config.h"
 #include "base/status.h"
-#include "change/change.h"
 #include "store/store.h"
 
 /* The hint that follows an error message about a damaged store. */
@@ -48,29 +47,16 @@ bool ary_local_owns(struct ary_store *store, struct ary_bytes prefix);
 /* As ary_local_owns, and warns if the result is false. */
 bool ary_local_check_owner(struct ary_store *store, struct ary_bytes prefix);
 
-/* Prints an error and fails if another shard owns KEY, because STORE's copy of KEY may be stale. */
+/* Prints an error and fails if another shard owns KEY, because STORE's copy of KEY may be stale.
+ * A server, whose STORE is NULL, asks that shard instead. */
 enum ary_exit ary_local_refuse_moved(struct ary_store *store, struct ary_bytes key);
 
 /* Says that a compare-and-swap of KEY on the revision IF_SEQ has failed; 0: KEY had to be missing.
  * Returns ARY_EXIT_MISS. */
 enum ary_exit ary_local_conflict(struct ary_bytes key, uint64_t if_seq);
 
-/* Says why the write of CHANGE has failed with STATUS, and returns the exit code. A missing key and
- * a failed precondition give ARY_EXIT_MISS, and need no ERR. */
-enum ary_exit ary_local_report_change(const struct ary_change *change, enum ary_status status,
-				      const struct ary_error *err);
-
-/* Says that a delete by prefix has failed with ERR after DELETED keys. Returns ARY_EXIT_STORE. */
-enum ary_exit ary_local_removed_some(uint64_t deleted, const struct ary_error *err);
-
 /* Prints ERR, the reason why a request failed, and returns the matching exit code. */
 enum ary_exit ary_local_refused(const struct ary_error *err);
-
-/* Compacts STORE, or joins the running compaction, and waits until the compaction ends. FULL asks
- * for a full compaction (struct ary_compaction_request). Sets *OUT to the compaction's report, and
- * returns its status. */
-enum ary_status ary_local_compact(struct ary_store *store, bool full,
-				  struct ary_compaction_report *out);
 
 /* Compacts STORE if its stale bytes have reached CONFIG's threshold, or joins the running
  * compaction, and waits until it ends. Commands that write call this before they exit. Otherwise

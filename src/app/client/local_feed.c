@@ -2,7 +2,6 @@
 #include "app/client/local_feed.h"
 
 #include "api/changes/feed_format.h"
-#include "app/client/local.h"
 #include "store/feed/feed.h"
 #include "store/feed/store_id.h"
 #include "store/placement/placement.h"
@@ -60,16 +59,4 @@ enum ary_status ary_local_feed_get(struct ary_store *store, const struct ary_cha
 	ary_buf_release(&line);
 	ary_feed_close(feed);
 	return status;
-}
-
-enum ary_exit ary_local_feed_read(struct ary_store *store, const struct ary_change_query *query,
-				  ary_change_visit visit, void *context)
-{
-	struct ary_error err;
-	enum ary_status status = ary_local_feed_get(store, query, visit, context, &err);
-
-	if (status != ARY_OK)
-		return status == ARY_CANCELLED ? ARY_EXIT_STORE : ary_local_refused(&err);
-	(void)ary_local_check_owner(store, query->prefix);
-	return ARY_EXIT_OK;
 }

@@ -13,8 +13,4 @@ ARY_MUST_CHECK enum ary_status ary_local_feed_get(struct ary_store *store,
 						  ary_change_visit visit, void *context,
 						  struct ary_error *err);
 
-/* As ary_local_feed_get, with the messages and exit codes of ary_change_stream_read. */
-enum ary_exit ary_local_feed_read(struct ary_store *store, const struct ary_change_query *query,
-				  ary_change_visit visit, void *context);
-
 #endif

@@ -6,17 +6,14 @@
 #include <string.h>
 
 #include "api/admin/report.h"
+#include "api/list/list_writer.h"
 #include "api/reply/released.h"
 #include "app/client/connection.h"
-#include "app/client/local.h"
 #include "app/options/console.h"
-#include "env/thread.h"
+#include "log/json_string.h"
 
 enum {
-	POLL_MS_MIN = 20,
-	POLL_MS_MAX = 500,
 	TTL_FIELD_BYTES = 48,
-	RUN_PATH_BYTES = 48,
 	PAGE_KEYS = 1000,
 };
 
@@ -71,7 +68,7 @@ enum ary_exit ary_remote_get(const struct ary_config *config, struct ary_bytes k
 	struct ary_transfer_request request = {.method = ARY_GET, .sink = print_chunk};
 	struct ary_error err = {.status = ARY_OK};
 	struct ary_connection remote;
-	enum ary_exit code = ary_connection_open(config, &remote);
+	enum ary_exit code = ary_connection_open(config, ARY_LOCAL_READ, &remote);
 	enum ary_status status;
 	bool is_foreign;
 
@@ -102,8 +99,19 @@ enum ary_exit ary_remote_get(const struct ary_config *config, struct ary_bytes k
 /* Standard input as the source of a request body. */
 struct input {
 	bool was_read;
+	uint64_t bytes; /* of the value so far */
+	uint64_t bytes_max;
 	struct ary_error err; /* why a read failed */
 };
+
+enum ary_status ary_remote_check_input(uint64_t bytes, uint64_t bytes_max, struct ary_error *err)
+{
+	return bytes <= bytes_max ? ARY_OK
+				  : ary_fail(err, ARY_TOO_LARGE,
+					     "standard input has more than %" PRIu64
+					     " bytes (--max-value-bytes)",
+					     bytes_max);
+}
 
 static bool read_input(void *context, void *out, size_t size, size_t *size_out)
 {
@@ -112,6 +120,9 @@ static bool read_input(void *context, void *out, size_t size, size_t *size_out)
 	bool read = ary_console_read_some(size, &buf, &input->err) == ARY_OK;
 
 	input->was_read = true;
+	input->bytes += buf.size;
+	read = read &&
+	       ary_remote_check_input(input->bytes, input->bytes_max, &input->err) == ARY_OK;
 	if (read && buf.size > 0)
 		memcpy(out, buf.data, buf.size);
 	if (read)
@@ -186,12 +197,15 @@ static enum ary_status send_without_ttl(struct ary_connection *remote,
 enum ary_exit ary_remote_write(const struct ary_config *config, const struct ary_change *change,
 			       bool is_streamed)
 {
-	struct input input = {.was_read = false};
+	struct input input = {.bytes = change->value.size,
+			      .bytes_max = config->on_server ? UINT64_MAX
+							     : config->max_value_bytes};
 	struct input *rest = is_streamed ? &input : NULL;
 	struct ary_error err = {.status = ARY_OK};
 	struct ary_connection remote;
 	enum ary_status status;
-	enum ary_exit code = ary_connection_open(config, &remote);
+	enum ary_exit code = ary_connection_open(
+		config, change->if_seq == 0 ? ARY_LOCAL_CREATE : ARY_LOCAL_WRITE, &remote);
 
 	if (code != ARY_EXIT_OK)
 		return code;
@@ -259,13 +273,13 @@ enum ary_exit ary_remote_remove_prefix(const struct ary_config *config, uint64_t
 {
 	struct ary_error err = {.status = ARY_OK};
 	struct ary_connection remote;
-	enum ary_exit code = ary_connection_open(config, &remote);
+	enum ary_exit code = ary_connection_open(config, ARY_LOCAL_WRITE, &remote);
 
 	if (code != ARY_EXIT_OK)
 		return code;
 	struct delete_progress progress = {.spans_shards = false};
 
-	code = ary_connection_open(config, &progress.counter);
+	code = ary_connection_open(config, ARY_LOCAL_WRITE, &progress.counter);
 	if (code != ARY_EXIT_OK) {
 		ary_connection_close(&remote);
 		return code;
@@ -283,114 +297,13 @@ enum ary_exit ary_remote_remove_prefix(const struct ary_config *config, uint64_t
 		code = status == ARY_OK ? ary_connection_report_foreign(&remote)
 					: ary_connection_report(&remote, "rm --prefix", &err);
 	else if (remote.transfer.status != 200)
-		code = ary_local_removed_some(*deleted_out, &err);
+		code = ary_complain(ARY_EXIT_STORE, "%s; keys deleted before that: %" PRIu64,
+				    err.text, *deleted_out);
 	else if (ary_reply_has(&remote.transfer.reply, "partial"))
 		code = ary_complain(ARY_EXIT_STORE,
 				    "keys with this prefix may be left: the token may write only "
 				    "some of them; keys deleted: %" PRIu64,
 				    *deleted_out);
-	ary_connection_close(&remote);
-	return code;
-}
-
-static enum ary_status fetch_report(struct ary_connection *remote,
-				    const struct ary_transfer_request *request,
-				    struct ary_compaction_report *out, struct ary_error *err)
-{
-	struct ary_transfer *transfer = &remote->transfer;
-	enum ary_status status = ary_transfer_run(transfer, &remote->server, request, err);
-
-	if (status != ARY_OK)
-		return status;
-	return ary_report_read_compaction(&transfer->reply, out, err);
-}
-
-/* Polls the compaction run in REPORT until it has ended, and updates REPORT. Asks by run number,
- * because another compaction may start right after this one. */
-static enum ary_status poll_compaction(struct ary_connection *remote, bool full,
-				       struct ary_compaction_report *report, struct ary_error *err)
-{
-	char path[RUN_PATH_BYTES];
-	const struct ary_transfer_request request = {
-		.method = ARY_GET,
-		.path = path,
-		.is_pinned = true,
-	};
-	uint64_t pause_ms = POLL_MS_MIN;
-
-	(void)snprintf(path, sizeof(path), "/compact?run=%" PRIu64, report->run);
-	while (report->state == ARY_COMPACTION_RUNNING) {
-		enum ary_status status;
-
-		ary_console_progress("compacting", report->scanned_bytes, report->selected_bytes);
-		ary_thread_sleep(pause_ms);
-		pause_ms = pause_ms < POLL_MS_MAX / 2 ? 2 * pause_ms : POLL_MS_MAX;
-		status = fetch_report(remote, &request, report, err);
-		if (status != ARY_OK)
-			return status;
-	}
-	/* We asked for a full compaction, but the report is of an ordinary one. So our compaction
-	 * was cancelled before it began, and another run got its run number. */
-	if (full && !report->full && report->status == ARY_OK)
-		return ary_fail(err, ARY_CANCELLED, "the compaction was cancelled");
-	ary_console_progress("compacting", report->selected_bytes, report->selected_bytes);
-	return ARY_OK;
-}
-
-/* Starts a compaction asynchronously and polls its progress. One long request would need a special
- * timeout, and a proxy might cut it off. A server that ignores `Prefer: respond-async` replies when
- * the compaction ends, which works too. */
-static enum ary_status compact(struct ary_connection *remote, bool full,
-			       struct ary_compaction_report *out, struct ary_error *err)
-{
-	const struct ary_transfer_request request = {
-		.method = ARY_POST,
-		.path = full ? "/compact?full" : "/compact",
-		.fields = {"Prefer: respond-async"},
-	};
-	enum ary_status status = fetch_report(remote, &request, out, err);
-
-	if (status != ARY_OK)
-		return status;
-	status = poll_compaction(remote, full, out, err);
-	if (status != ARY_OK) {
-		ary_error_wrap(err, status,
-			       "the compaction was started, but its result is unknown");
-		return status;
-	}
-	if (out->status != ARY_OK)
-		*err = out->error;
-	return out->status;
-}
-
-static enum ary_status fetch_stats(struct ary_connection *remote, bool is_pinned,
-				   struct ary_stats *out, struct ary_error *err)
-{
-	const struct ary_transfer_request request = {
-		.method = ARY_GET,
-		.path = "/stats",
-		.is_pinned = is_pinned,
-	};
-	enum ary_status status =
-		ary_transfer_run(&remote->transfer, &remote->server, &request, err);
-
-	return status == ARY_OK ? ary_report_read_stats(&remote->transfer.reply, out, err) : status;
-}
-
-enum ary_exit ary_remote_compact(const struct ary_config *config, struct ary_compaction_report *out,
-				 uint64_t *history_bytes_out)
-{
-	struct ary_error err = {.status = ARY_OK};
-	struct ary_stats stats;
-	struct ary_connection remote;
-	enum ary_exit code = ary_connection_open(config, &remote);
-
-	if (code != ARY_EXIT_OK)
-		return code;
-	if (compact(&remote, config->full, out, &err) != ARY_OK)
-		code = ary_connection_report(&remote, NULL, &err);
-	else if (fetch_stats(&remote, true, &stats, &err) == ARY_OK)
-		*history_bytes_out = stats.history_bytes;
 	ary_connection_close(&remote);
 	return code;
 }
@@ -449,7 +362,7 @@ enum ary_exit ary_remote_list(const struct ary_config *config, ary_store_visit v
 	struct ary_connection remote;
 	struct listing listing = {.remote = &remote, .visit = visit, .context = context};
 	uint64_t left = config->limit > 0 ? config->limit : UINT64_MAX;
-	enum ary_exit code = ary_connection_open(config, &remote);
+	enum ary_exit code = ary_connection_open(config, ARY_LOCAL_READ, &remote);
 	enum ary_status status;
 
 	if (code != ARY_EXIT_OK)
@@ -496,7 +409,7 @@ enum ary_exit ary_remote_versions(const struct ary_config *config, struct ary_by
 	struct ary_error err = {.status = ARY_OK};
 	struct ary_connection remote;
 	struct listing listing = {.remote = &remote};
-	enum ary_exit code = ary_connection_open(config, &remote);
+	enum ary_exit code = ary_connection_open(config, ARY_LOCAL_READ, &remote);
 	enum ary_status status;
 
 	if (code != ARY_EXIT_OK)
@@ -519,18 +432,38 @@ enum ary_exit ary_remote_multiget(const struct ary_config *config, bool with_val
 	};
 	struct ary_error err = {.status = ARY_OK};
 	struct ary_connection remote;
-	enum ary_exit code = ary_connection_open(config, &remote);
+	enum ary_exit code = ary_connection_open(config, ARY_LOCAL_READ, &remote);
 
 	if (code != ARY_EXIT_OK)
 		return code;
-	for (size_t i = 0; i < config->argument_count; i++)
-		ary_connection_add(&remote, "key", ary_bytes_of(config->arguments[i]));
+	/* libcurl limits a URL, and an older server takes no body. */
+	struct ary_buf body = {.size = 0};
+	for (size_t i = 0; i < config->argument_count; i++) {
+		struct ary_bytes key = ary_bytes_of(config->arguments[i]);
+
+		if (config->on_server)
+			ary_connection_add(&remote, "key", key);
+		else if (!ary_buf_printf(&body, i == 0 ? "[{" : ",{") ||
+			 !ary_json_string_append_member(&body, "key", key) ||
+			 !ary_buf_printf(&body, i + 1 < config->argument_count ? "}" : "}]"))
+			remote.lacks_memory = true;
+	}
+	request.method = config->on_server ? ARY_GET : ARY_POST;
+	request.body = ary_buf_view(&body);
 	ary_connection_add(&remote, "include", ary_bytes_of(with_value ? "meta,value" : "meta"));
 	add_consistency(config, &remote);
 	ary_connection_collect(&remote, &request);
-	if (ary_connection_request(&remote, "/keys", &request, &err) == ARY_OK) {
+	if (ary_connection_request(&remote, config->on_server ? "/keys" : "/multiget", &request,
+				   &err) == ARY_OK) {
 		*out = remote.page;
 		remote.page = (struct ary_buf){.size = 0};
+	} else if (!config->on_server &&
+		   ary_connection_got(&remote, ARY_PROBLEM_RESPONSE_TOO_LARGE)) {
+		code = ary_complain(
+			ARY_EXIT_USAGE,
+			"these values fill more than a page, which ends at %d bytes of text "
+			"or %d bytes of stored values; name fewer keys",
+			ARY_LIST_TEXT_BYTES, ARY_LIST_READ_BYTES);
 	} else if (remote.transfer.status == 414 && config->argument_count > 1) {
 		code = ary_complain(ARY_EXIT_USAGE,
 				    "%.100s: these keys exceed the URL limit (the server's "
@@ -539,25 +472,7 @@ enum ary_exit ary_remote_multiget(const struct ary_config *config, bool with_val
 	} else {
 		code = report_failed_read(&remote, "multi-get, which this command needs", &err);
 	}
-	ary_connection_close(&remote);
-	return code;
-}
-
-enum ary_exit ary_remote_stats(const struct ary_config *config, struct ary_stats *out,
-			       struct ary_buf *text_out)
-{
-	struct ary_error err = {.status = ARY_OK};
-	struct ary_connection remote;
-	enum ary_exit code = ary_connection_open(config, &remote);
-	enum ary_status status;
-
-	if (code != ARY_EXIT_OK)
-		return code;
-	status = fetch_stats(&remote, false, out, &err);
-	if (status == ARY_OK && !ary_buf_append(text_out, ary_buf_view(&remote.transfer.body)))
-		status = ary_fail(&err, ARY_NO_MEMORY, "no memory for the response");
-	if (status != ARY_OK)
-		code = ary_connection_report(&remote, NULL, &err);
+	ary_buf_release(&body);
 	ary_connection_close(&remote);
 	return code;
 }

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: MIT */
-/* The client folder gives commands two ways to reach a store: a server's REST API (this header, a
- * blocking libcurl client), or a directory (local.h). Large values and change feeds are streamed,
- * so memory stays bounded. A transfer never resends a write by itself: a lost reply is reported as
- * an unknown outcome (transfer.h).
+/* The client folder reaches a store through the REST API, with a blocking libcurl client: that of a
+ * server, or for a directory that of inner_server.h. Only the commands that work on whole stores
+ * open a directory themselves (local.h). Large values and change feeds are streamed, so memory
+ * stays bounded. A transfer never resends a write by itself: a lost reply is reported as an unknown
+ * outcome (transfer.h).
  *
- * This header runs the data commands on CONFIG's server. Its functions print errors to standard
+ * This header runs the data commands on CONFIG's store. Its functions print errors to standard
  * error; callers only pass the exit code on. */
 #ifndef ARY_APP_CLIENT_REMOTE_H
 #define ARY_APP_CLIENT_REMOTE_H
@@ -24,6 +25,10 @@ enum ary_exit ary_remote_versions(const struct ary_config *config, struct ary_by
  * the reply: a page of keys as JSON lines, with attributes, and with values if WITH_VALUE. */
 enum ary_exit ary_remote_multiget(const struct ary_config *config, bool with_value,
 				  struct ary_buf *out);
+
+/* Fails with TOO_LARGE if BYTES of standard input exceed BYTES_MAX, the limit of a value. */
+ARY_MUST_CHECK enum ary_status ary_remote_check_input(uint64_t bytes, uint64_t bytes_max,
+						      struct ary_error *err);
 
 /* Sends CHANGE, a Set, to the server. Only these fields are sent: key, value, content
  * type, `ttl_s` and `if_seq`. With IS_STREAMED, the value continues on standard input, and is sent

@@ -7,7 +7,6 @@
 #include "api/message/response.h"
 #include "api/reply/released.h"
 #include "app/client/connection.h"
-#include "app/client/local.h"
 #include "app/options/console.h"
 
 static const struct {
@@ -50,49 +49,6 @@ static bool print_result(enum ary_update_kind kind, struct ary_bytes result)
 	return true;
 }
 
-/* Replaces the store's hint in ERR, which is for HTTP clients. */
-static void suggest_set(struct ary_error *err)
-{
-	if (ary_released_cut(err, ARY_RELEASED_PUT_HINT))
-		(void)ary_fail(err, err->status, "%s; store it again with 'aryavarth set'",
-			       err->text);
-}
-
-/* ---- On a directory ---- */
-
-static enum ary_exit report_local(const struct ary_change *change, struct ary_write *write)
-{
-	if (write->update->refusal != ARY_UPDATE_NOT_REFUSED)
-		return report_refusal(write->update->refusal, write->error.text, change->key);
-	suggest_set(&write->error);
-	return ary_local_report_change(change, write->status, &write->error);
-}
-
-static enum ary_exit apply_locally(const struct ary_config *config, const struct ary_change *change,
-				   struct ary_update *update)
-{
-	bool may_create = update->kind == ARY_UPDATE_INCREMENT && change->if_seq == 0;
-	struct ary_write write = ary_write_of(change);
-	struct ary_store *store;
-	enum ary_exit code =
-		ary_local_open(config, may_create ? ARY_LOCAL_CREATE : ARY_LOCAL_WRITE, &store);
-
-	if (code != ARY_EXIT_OK)
-		return code;
-	write.op = ARY_WRITE_UPDATE;
-	write.update = update;
-	if (ary_update_write(store, &write) == ARY_OK) {
-		(void)print_result(update->kind, ary_buf_view(&update->result));
-		ary_local_compact_if_due(store, config);
-	} else {
-		code = report_local(change, &write);
-	}
-	ary_buf_release(&update->result);
-	return ary_local_close(store, code);
-}
-
-/* ---- On a server ---- */
-
 static void add_parameters(struct ary_connection *remote, const struct ary_change *change,
 			   const struct ary_update *update)
 {
@@ -117,9 +73,9 @@ static enum ary_update_refusal refusal_of(const struct ary_connection *remote)
 	return ARY_UPDATE_NOT_REFUSED;
 }
 
-static enum ary_exit report_remote(const struct ary_connection *remote,
-				   const struct ary_change *change, enum ary_update_kind kind,
-				   struct ary_error *err)
+static enum ary_exit report_failure(const struct ary_connection *remote,
+				    const struct ary_change *change, enum ary_update_kind kind,
+				    struct ary_error *err)
 {
 	static const char *const commands[ARY_UPDATE_KINDS] = {
 		[ARY_UPDATE_INCREMENT] = "incr",
@@ -128,16 +84,17 @@ static enum ary_exit report_remote(const struct ary_connection *remote,
 	};
 	enum ary_update_refusal refusal = refusal_of(remote);
 
-	suggest_set(err);
+	if (ary_released_cut(err, ARY_RELEASED_PUT_HINT))
+		(void)ary_fail(err, err->status, "%s; store it again with 'aryavarth set'",
+			       err->text);
 	if (refusal == ARY_UPDATE_NOT_REFUSED)
 		return ary_connection_report_change(remote, change, commands[kind], err);
 	return report_refusal(refusal, ary_reply_text(&remote->transfer.reply, "detail", err->text),
 			      change->key);
 }
 
-static enum ary_exit apply_remotely(const struct ary_config *config,
-				    const struct ary_change *change,
-				    const struct ary_update *update)
+enum ary_exit ary_update_apply(const struct ary_config *config, const struct ary_change *change,
+			       const struct ary_update *update)
 {
 	char condition[ARY_CONDITION_FIELD_BYTES];
 	struct ary_transfer_request request = {
@@ -146,7 +103,10 @@ static enum ary_exit apply_remotely(const struct ary_config *config,
 	};
 	struct ary_error err = {.status = ARY_OK};
 	struct ary_connection remote;
-	enum ary_exit code = ary_connection_open(config, &remote);
+	bool may_create = update->kind == ARY_UPDATE_INCREMENT && change->if_seq == 0;
+	enum ary_exit code = ary_connection_open(config,
+						 may_create ? ARY_LOCAL_CREATE : ARY_LOCAL_WRITE,
+						 &remote);
 
 	if (code != ARY_EXIT_OK)
 		return code;
@@ -158,17 +118,10 @@ static enum ary_exit apply_remotely(const struct ary_config *config,
 	ary_connection_collect(&remote, &request);
 	/* Only the last update of a round gets an ETag, so the body must show who has answered. */
 	if (ary_connection_request_key(&remote, change->key, &request, &err) != ARY_OK)
-		code = report_remote(&remote, change, update->kind, &err);
+		code = report_failure(&remote, change, update->kind, &err);
 	else if (remote.transfer.status != (update->kind == ARY_UPDATE_TOUCH ? 204 : 200) ||
 		 !print_result(update->kind, ary_buf_view(&remote.page)))
 		code = ary_connection_report_foreign(&remote);
 	ary_connection_close(&remote);
 	return code;
-}
-
-enum ary_exit ary_update_apply(const struct ary_config *config, const struct ary_change *change,
-			       struct ary_update *update)
-{
-	return config->on_server ? apply_remotely(config, change, update)
-				 : apply_locally(config, change, update);
 }

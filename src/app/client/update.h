@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Applies an update (store/update/update.h) to a directory or to a server, and prints the result.
+/* Applies an update (store/update/update.h), and prints the result.
  *
  * Errors go to standard error; callers only pass the exit code on. */
 #ifndef ARY_APP_CLIENT_UPDATE_H
@@ -16,6 +16,6 @@
  * Returns ARY_EXIT_MISS if the key is missing, the precondition fails, or the value does not allow
  * the update. An update whose response is lost is not sent again. */
 enum ary_exit ary_update_apply(const struct ary_config *config, const struct ary_change *change,
-			       struct ary_update *update);
+			       const struct ary_update *update);
 
 #endif

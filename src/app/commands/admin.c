@@ -5,11 +5,12 @@
 #include <string.h>
 
 #include "api/admin/report.h"
+#include "app/client/inner_server.h"
 #include "app/client/local.h"
 #include "app/client/remote.h"
-#include "app/transfer/transfer.h"
 #include "app/command.h"
 #include "app/options/console.h"
+#include "app/transfer/transfer.h"
 #include "change/restoring.h"
 #include "store/salvage/verify.h"
 
@@ -41,38 +42,7 @@ static void print_stats(const struct ary_stats *stats)
 	printf("read_only %s\n", stats->read_only ? "true" : "false");
 }
 
-static enum ary_exit print_json(const struct ary_stats *stats)
-{
-	struct ary_response response = {.status = 0};
-	bool lacks_memory;
-
-	ary_report_write_stats(&response, PACKAGE_VERSION, stats, NULL);
-	lacks_memory = response.incomplete;
-	if (!lacks_memory)
-		ary_console_write(response.body);
-	ary_response_release(&response);
-	return lacks_memory ? ary_complain(ARY_EXIT_STORE, "out of memory") : ARY_EXIT_OK;
-}
-
-static enum ary_exit local_stats(const struct ary_config *config)
-{
-	struct ary_stats stats;
-	struct ary_store *store;
-	enum ary_exit code = ary_local_open(config, ARY_LOCAL_READ, &store);
-
-	if (code != ARY_EXIT_OK)
-		return code;
-	ary_store_stats(store, &stats);
-	code = ary_local_close(store, code);
-	if (code != ARY_EXIT_OK)
-		return code;
-	if (config->stats_json)
-		return print_json(&stats);
-	print_stats(&stats);
-	return ARY_EXIT_OK;
-}
-
-static enum ary_exit remote_stats(const struct ary_config *config)
+enum ary_exit ary_cmd_stats(const struct ary_config *config)
 {
 	struct ary_stats stats;
 	struct ary_buf text = {.size = 0};
@@ -84,11 +54,6 @@ static enum ary_exit remote_stats(const struct ary_config *config)
 		print_stats(&stats);
 	ary_buf_release(&text);
 	return code;
-}
-
-enum ary_exit ary_cmd_stats(const struct ary_config *config)
-{
-	return config->on_server ? remote_stats(config) : local_stats(config);
 }
 
 /* ---- compact ---- */
@@ -107,28 +72,12 @@ static void print_compaction(const struct ary_compaction_report *report)
 	print_number("duration_ms", report->duration_ms);
 }
 
-static enum ary_exit local_compact(const struct ary_config *config,
-				   struct ary_compaction_report *out, uint64_t *history_bytes_out)
-{
-	struct ary_stats stats;
-	struct ary_store *store;
-	enum ary_exit code = ary_local_open(config, ARY_LOCAL_COMPACT, &store);
-
-	if (code != ARY_EXIT_OK)
-		return code;
-	if (ary_local_compact(store, config->full, out) != ARY_OK)
-		code = ary_local_refused(&out->error);
-	ary_store_stats(store, &stats);
-	*history_bytes_out = stats.history_bytes;
-	return ary_local_close(store, code);
-}
-
 enum ary_exit ary_cmd_compact(const struct ary_config *config)
 {
 	struct ary_compaction_report report;
 	uint64_t history_bytes = UINT64_MAX; /* unknown */
-	enum ary_exit code = config->on_server ? ary_remote_compact(config, &report, &history_bytes)
-					       : local_compact(config, &report, &history_bytes);
+	enum ary_exit code =
+		ary_inner_server_stop(ary_remote_compact(config, &report, &history_bytes));
 
 	if (code != ARY_EXIT_OK)
 		return code;

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "app/commands/export.h"
 
-#include "app/client/local.h"
-#include "app/client/local_feed.h"
+#include "app/client/change_stream.h"
 #include "app/options/console.h"
 #include "env/input.h"
 
@@ -31,12 +30,6 @@ enum ary_exit ary_export_changes(const struct ary_config *config)
 		.store_id = config->store_id,
 	};
 	struct printer printer = {.shows_progress = !ary_is_terminal(1)};
-	struct ary_store *store;
 
-	if (config->on_server)
-		return ary_change_stream_read(config, &query, print_line, &printer, NULL);
-	enum ary_exit code = ary_local_open(config, ARY_LOCAL_READ, &store);
-	if (code != ARY_EXIT_OK)
-		return code;
-	return ary_local_close(store, ary_local_feed_read(store, &query, print_line, &printer));
+	return ary_change_stream_read(config, &query, print_line, &printer, NULL);
 }

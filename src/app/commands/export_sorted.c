@@ -211,13 +211,13 @@ static enum ary_status print_all(struct sorter *sorter)
 /* ---- The whole export ---- */
 
 /* Receives and spools the lines of all keys under --prefix. */
-static enum ary_exit gather(struct sorter *sorter, struct ary_store *store)
+static enum ary_exit gather(struct sorter *sorter)
 {
 	const struct ary_config *config = sorter->config;
 	const struct ary_change_query query = {.prefix = ary_bytes_of(config->prefix)};
 
 	if (*config->at != '\0')
-		return ary_history_lines_read(config, store, false, handle_line, sorter, NULL);
+		return ary_history_lines_read(config, false, handle_line, sorter, NULL);
 	return ary_change_stream_read(config, &query, handle_line, sorter, NULL);
 }
 
@@ -233,15 +233,12 @@ static void release(struct sorter *sorter)
 enum ary_exit ary_export_sorted(const struct ary_config *config)
 {
 	struct sorter sorter = {.config = config, .locations.value_bytes = sizeof(struct location)};
-	struct ary_store *store;
 	struct ary_error err;
 	enum ary_exit code;
 
 	if (ary_temp_file_open(&sorter.lines, &err) != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s", err.text);
-	code = ary_local_open(config, ARY_LOCAL_READ, &store);
-	if (code == ARY_EXIT_OK)
-		code = gather(&sorter, store);
+	code = gather(&sorter);
 	if (code == ARY_EXIT_OK && sorter.needs_placement)
 		sorter.status = add_placement(&sorter);
 	if (code == ARY_EXIT_OK && sorter.status == ARY_OK)
@@ -249,5 +246,5 @@ enum ary_exit ary_export_sorted(const struct ary_config *config)
 	if (sorter.status != ARY_OK)
 		code = ary_local_refused(&sorter.err);
 	release(&sorter);
-	return ary_local_close(store, code);
+	return code;
 }

@@ -4,7 +4,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "api/list/list_writer.h"
 #include "api/reply/reply.h"
 #include "app/commands/multiget.h"
 #include "app/options/console.h"
@@ -58,32 +57,5 @@ bool ary_list_values_print(struct ary_bytes lines, bool as_json)
 			is_whole = print_item(line, &item, as_json) && is_whole;
 		ary_reply_release(&item);
 	}
-	return is_whole;
-}
-
-bool ary_list_values_print_local(struct ary_store *store, struct ary_bytes key, bool as_json)
-{
-	struct ary_list_writer writer = {
-		.format = ARY_LIST_NDJSON,
-		.with_meta = as_json,
-		.with_value = true,
-	};
-	struct ary_value value;
-	struct ary_error err;
-	enum ary_status status = ary_store_get(store, key, &value, &err);
-
-	if (status == ARY_NOT_FOUND)
-		return true;
-	if (status != ARY_OK) {
-		ary_console_name(err.text, key);
-		return false;
-	}
-	ary_list_writer_add_key(&writer, key, &value);
-	ary_value_release(&value);
-	if (writer.failed)
-		ary_warn("out of memory");
-	bool is_whole = !writer.failed &&
-			ary_list_values_print(ary_buf_view(&writer.text), as_json);
-	ary_list_writer_release(&writer);
 	return is_whole;
 }

@@ -1,6 +1,4 @@
 /* SPDX-License-Identifier: MIT */
-/* For a directory, this file makes the page that a server would send. So both have the same limits,
- * and the same code prints them. */
 #include "app/commands/multiget.h"
 
 #include <inttypes.h>
@@ -8,9 +6,8 @@
 #include <stdlib.h>
 
 #include "api/admin/report.h"
-#include "api/list/list_writer.h"
 #include "api/reply/reply.h"
-#include "app/client/local.h"
+#include "app/client/inner_server.h"
 #include "app/client/remote.h"
 #include "app/options/console.h"
 #include "base/alloc.h"
@@ -19,7 +16,6 @@
 /* The named keys, and what a page has about them. */
 struct lookup {
 	const struct ary_config *config;
-	bool with_value;
 	size_t count;
 	struct ary_bytes keys[ARY_MULTIGET_KEYS_MAX];  /* each key once */
 	struct ary_bytes lines[ARY_MULTIGET_KEYS_MAX]; /* in `page`; empty: the key is missing */
@@ -53,53 +49,6 @@ static enum ary_exit read_keys(struct lookup *lookup)
 			lookup->keys[lookup->count++] = key;
 	}
 	return ARY_EXIT_OK;
-}
-
-/* ---- The page of a directory ---- */
-
-static enum ary_exit make_page(struct ary_store *store, struct lookup *lookup)
-{
-	struct ary_list_writer writer = {
-		.format = ARY_LIST_NDJSON,
-		.with_meta = true,
-		.with_value = lookup->with_value,
-	};
-	struct ary_multiget get = {
-		.keys = lookup->keys,
-		.count = lookup->count,
-		.visit = ary_list_writer_offer_key,
-		.context = &writer,
-	};
-	struct ary_error err;
-	enum ary_status status = ary_multiget_read(store, &get, &err);
-
-	ary_list_writer_end(&writer, (struct ary_bytes){NULL, 0});
-	if (status == ARY_CANCELLED)
-		status = ary_fail(
-			&err, ARY_TOO_LARGE,
-			"these values fill more than a page, which ends at %d bytes of text "
-			"or %d bytes of stored values; name fewer keys",
-			ARY_LIST_TEXT_BYTES, ARY_LIST_READ_BYTES);
-	else if (status == ARY_OK && writer.failed)
-		status = ary_fail(&err, ARY_NO_MEMORY, "out of memory");
-	lookup->page = writer.text;
-	writer.text = (struct ary_buf){.size = 0};
-	ary_list_writer_release(&writer);
-	return status == ARY_OK ? ARY_EXIT_OK : ary_local_refused(&err);
-}
-
-static enum ary_exit read_locally(struct lookup *lookup)
-{
-	struct ary_store *store;
-	enum ary_exit code = ary_local_open(lookup->config, ARY_LOCAL_READ, &store);
-
-	if (code != ARY_EXIT_OK)
-		return code;
-	for (size_t i = 0; i < lookup->count && code == ARY_EXIT_OK; i++)
-		code = ary_local_refuse_moved(store, lookup->keys[i]);
-	if (code == ARY_EXIT_OK)
-		code = make_page(store, lookup);
-	return ary_local_close(store, code);
 }
 
 /* ---- Reading a page ---- */
@@ -210,11 +159,13 @@ static enum ary_exit look_up(const struct ary_config *config, bool with_value, p
 	enum ary_exit code;
 
 	lookup->config = config;
-	lookup->with_value = with_value;
 	code = read_keys(lookup);
 	if (code == ARY_EXIT_OK)
-		code = config->on_server ? ary_remote_multiget(config, with_value, &lookup->page)
-					 : read_locally(lookup);
+		code = ary_inner_server_start(config, ARY_LOCAL_READ);
+	for (size_t i = 0; i < lookup->count && code == ARY_EXIT_OK; i++)
+		code = ary_local_refuse_moved(ary_inner_server_store(), lookup->keys[i]);
+	if (code == ARY_EXIT_OK)
+		code = ary_remote_multiget(config, with_value, &lookup->page);
 	if (code == ARY_EXIT_OK)
 		code = split_page(lookup);
 	if (code == ARY_EXIT_OK)

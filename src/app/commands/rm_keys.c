@@ -5,13 +5,11 @@
 
 #include "api/admin/report.h"
 #include "app/client/connection.h"
-#include "app/client/local.h"
 #include "app/options/console.h"
 #include "app/options/key_arguments.h"
 
 struct removal {
 	const struct ary_config *config;
-	struct ary_store *store; /* NULL: the keys are on `remote` */
 	struct ary_connection remote;
 	struct ary_change change; /* of the current key */
 	bool has_deleted;
@@ -52,31 +50,14 @@ static enum ary_exit fetch_seq(struct ary_connection *remote, struct ary_bytes k
 	return status == ARY_OK ? ARY_EXIT_OK : ary_connection_report(remote, "rm --dry-run", &err);
 }
 
-/* As fetch_seq, for a directory. Unlike ary_store_seq_of, it does not find an expired key. */
-static enum ary_exit read_seq(struct ary_store *store, struct ary_bytes key, uint64_t *seq_out)
-{
-	struct ary_value value;
-	struct ary_error err;
-	enum ary_exit code = ary_local_refuse_moved(store, key);
-
-	if (code != ARY_EXIT_OK)
-		return code;
-	enum ary_status status = ary_store_get(store, key, &value, &err);
-	if (status != ARY_OK)
-		return status == ARY_NOT_FOUND ? ARY_EXIT_OK : ary_local_refused(&err);
-	*seq_out = value.seq;
-	ary_value_release(&value);
-	return ARY_EXIT_OK;
-}
-
 static enum ary_exit preview(struct removal *removal)
 {
 	const struct ary_change *change = &removal->change;
-	struct ary_store *store = removal->store;
 	uint64_t seq = 0;
-	enum ary_exit code = store != NULL ? read_seq(store, change->key, &seq)
-					   : fetch_seq(&removal->remote, change->key, &seq);
+	enum ary_exit code = ary_local_refuse_moved(ary_inner_server_store(), change->key);
 
+	if (code == ARY_EXIT_OK)
+		code = fetch_seq(&removal->remote, change->key, &seq);
 	if (code != ARY_EXIT_OK)
 		return code;
 	if (change->has_if_seq && change->if_seq != seq)
@@ -88,16 +69,7 @@ static enum ary_exit preview(struct removal *removal)
 	return ary_console_flush() ? ARY_EXIT_OK : ARY_EXIT_STORE;
 }
 
-static enum ary_exit remove_locally(struct ary_store *store, const struct ary_change *change)
-{
-	struct ary_write write = ary_write_of(change);
-	enum ary_status status = ary_store_write(store, &write);
-
-	return status == ARY_OK ? ARY_EXIT_OK
-				: ary_local_report_change(change, status, &write.error);
-}
-
-static enum ary_exit remove_remotely(struct ary_connection *remote, const struct ary_change *change)
+static enum ary_exit remove_key(struct ary_connection *remote, const struct ary_change *change)
 {
 	struct ary_transfer_request request = {.method = ARY_DELETE};
 	struct ary_error err = {.status = ARY_OK};
@@ -108,17 +80,6 @@ static enum ary_exit remove_remotely(struct ary_connection *remote, const struct
 	if (ary_connection_request_key(remote, change->key, &request, &err) == ARY_OK)
 		return ARY_EXIT_OK;
 	return ary_connection_report_change(remote, change, NULL, &err);
-}
-
-static enum ary_exit remove_one(struct removal *removal)
-{
-	if (removal->config->rm_dry_run)
-		return preview(removal);
-	enum ary_exit code = removal->store != NULL
-				     ? remove_locally(removal->store, &removal->change)
-				     : remove_remotely(&removal->remote, &removal->change);
-	removal->has_deleted = removal->has_deleted || code == ARY_EXIT_OK;
-	return code;
 }
 
 static bool is_repeated(const struct ary_config *config, size_t at)
@@ -138,7 +99,10 @@ static enum ary_exit remove_each(struct removal *removal)
 		if (is_repeated(config, i))
 			continue;
 		removal->change.key = ary_bytes_of(config->arguments[i]);
-		enum ary_exit code = remove_one(removal);
+		enum ary_exit code = config->rm_dry_run
+					     ? preview(removal)
+					     : remove_key(&removal->remote, &removal->change);
+		removal->has_deleted |= code == ARY_EXIT_OK && !config->rm_dry_run;
 		worst = code > worst ? code : worst;
 	}
 	if (worst > ARY_EXIT_MISS && config->argument_count > 1 && ary_console_good())
@@ -156,19 +120,13 @@ enum ary_exit ary_rm_keys(const struct ary_config *config)
 	enum ary_exit code = ary_key_arguments_read(config, &removal.change);
 	for (size_t i = 1; i < config->argument_count && code == ARY_EXIT_OK; i++)
 		code = ary_key_arguments_check(config, ary_bytes_of(config->arguments[i]));
-	if (code != ARY_EXIT_OK)
-		return code;
-	if (config->on_server)
-		code = ary_connection_open(config, &removal.remote);
-	else
-		code = ary_local_open(config, config->rm_dry_run ? ARY_LOCAL_READ : ARY_LOCAL_WRITE,
-				      &removal.store);
+	if (code == ARY_EXIT_OK)
+		code = ary_connection_open(config,
+					   config->rm_dry_run ? ARY_LOCAL_READ : ARY_LOCAL_WRITE,
+					   &removal.remote);
 	if (code != ARY_EXIT_OK)
 		return code;
 	code = remove_each(&removal);
-	if (config->on_server)
-		ary_connection_close(&removal.remote);
-	else if (removal.has_deleted)
-		ary_local_compact_if_due(removal.store, config);
-	return ary_local_close(removal.store, code);
+	ary_connection_close(&removal.remote);
+	return code;
 }

@@ -10,7 +10,7 @@
 
 #include "api/message/date.h"
 #include "app/client/history_lines.h"
-#include "app/client/local.h"
+#include "app/client/inner_server.h"
 #include "app/command.h"
 #include "app/import/import.h"
 #include "app/options/console.h"
@@ -94,14 +94,12 @@ static void print_counts(const struct ary_importer_report *report)
 	printf("conflicts %" PRIu64 "\n", report->conflicts);
 }
 
-static enum ary_exit apply_undo(const struct ary_config *config, struct ary_store *store,
-				struct undo *undo)
+static enum ary_exit apply_undo(const struct ary_config *config, struct undo *undo)
 {
 	const struct ary_import_source lines = {.config = config, .lines = &undo->lines};
 	struct ary_importer_report report;
 	char before[ARY_U64_DIGITS_MAX + 1];
-	enum ary_exit code =
-		ary_history_lines_read(config, store, true, save_line, undo, &undo->mark);
+	enum ary_exit code = ary_history_lines_read(config, true, save_line, undo, &undo->mark);
 
 	if (undo->err.status != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s", undo->err.text);
@@ -111,7 +109,7 @@ static enum ary_exit apply_undo(const struct ary_config *config, struct ary_stor
 		return ary_complain(ARY_EXIT_STORE, "%s", undo->err.text);
 	(void)snprintf(before, sizeof(before), "%" PRIu64, undo->mark.seq);
 	warn_of_empty_prefix(config, before);
-	code = ary_import_lines(&lines, store, &report);
+	code = ary_import_lines(&lines, ary_inner_server_store(), &report);
 	if (code != ARY_EXIT_OK) {
 		/* Some lines may have been applied. */
 		print_revert_hint(undo);
@@ -123,15 +121,14 @@ static enum ary_exit apply_undo(const struct ary_config *config, struct ary_stor
 	return ARY_EXIT_OK;
 }
 
-static enum ary_exit run(const struct ary_config *config, struct ary_store *store,
-			 struct undo *undo)
+static enum ary_exit run(const struct ary_config *config, struct undo *undo)
 {
 	if (config->dry_run)
-		return ary_history_lines_read(config, store, true, print_line, undo, &undo->mark);
+		return ary_history_lines_read(config, true, print_line, undo, &undo->mark);
 	if (ary_temp_file_open_named(&undo->lines, &undo->err) != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s", undo->err.text);
 	undo->err.status = ARY_OK;
-	return apply_undo(config, store, undo);
+	return apply_undo(config, undo);
 }
 
 /* ---- A store with shards ---- */
@@ -296,7 +293,6 @@ enum ary_exit ary_cmd_undo(const struct ary_config *config)
 {
 	struct undo undo = {.mark.seq = 0};
 	struct ary_point_in_time when;
-	struct ary_store *store;
 	enum ary_exit code;
 
 	if (*config->at == '\0')
@@ -309,9 +305,9 @@ enum ary_exit ary_cmd_undo(const struct ary_config *config)
 	/* Each shard counts its own revisions, so a revision is for one shard. */
 	if (!when.is_seq && ary_fan_out_is_needed(config, ary_bytes_of(config->prefix)))
 		return run_shards(config, when.number);
-	code = ary_local_open(config, config->dry_run ? ARY_LOCAL_READ : ARY_LOCAL_WRITE, &store);
+	code = ary_inner_server_start(config, config->dry_run ? ARY_LOCAL_READ : ARY_LOCAL_WRITE);
 	if (code == ARY_EXIT_OK)
-		code = ary_local_close(store, run(config, store, &undo));
+		code = ary_inner_server_stop(run(config, &undo));
 	close_plan(&undo, code == ARY_EXIT_OK);
 	/* A time is for all shards, but the token could not find the others. A warning has said
 	 * so. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The commands incr, expire and patch, which change a value without replacing it. They check all
- * arguments before they open a store, so that a directory and a server refuse the same ones. */
+ * arguments before they open a store. */
 #include <inttypes.h>
 #include <string.h>
 

@@ -177,7 +177,8 @@ enum ary_exit ary_restore_locks_pin(struct ary_restore_locks *locks,
 {
 	struct ary_connection remote;
 	struct ary_error err;
-	enum ary_exit code = store == NULL ? ary_connection_open(config, &remote) : ARY_EXIT_OK;
+	enum ary_exit code = store == NULL ? ary_connection_open(config, ARY_LOCAL_READ, &remote)
+					   : ARY_EXIT_OK;
 
 	if (code != ARY_EXIT_OK)
 		return code;

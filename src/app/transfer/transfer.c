@@ -10,7 +10,6 @@
 #include "api/reply/released.h"
 #include "app/command.h"
 #include "app/transfer/transfer_private.h"
-#include "base/etag.h"
 #include "base/number.h"
 #include "http/upstream/dial.h"
 #include "http/upstream/trust.h"
@@ -349,6 +348,9 @@ static enum ary_status read_failure(const struct ary_transfer *transfer, struct 
 	enum ary_status status = ary_reply_failure(&transfer->reply, transfer->status,
 						   ary_transfer_is_write(transfer), err);
 
+	if (transfer->server->connect != NULL)
+		(void)ary_fail(err, status, "%s",
+			       ary_reply_text(&transfer->reply, "detail", ary_status_text(status)));
 	(void)ary_released_cut(err, ARY_RELEASED_STALE_HINT);
 	return status;
 }
@@ -457,6 +459,8 @@ static enum ary_status finish(struct ary_transfer *transfer, struct ary_error *e
 		err->os_errno = (int)os_errno;
 	if (ary_transfer_has_timed_out(transfer))
 		err->os_errno = ETIMEDOUT;
+	if (transfer->server->connect != NULL)
+		return status;
 	if (status != ARY_OK && may_need_tls(transfer))
 		suggest_https(err);
 	if (status != ARY_OK)
@@ -487,6 +491,7 @@ enum ary_status ary_transfer_attempt(struct ary_transfer *transfer,
 		.connect_ms = ping_ms > 0 ? ping_ms : server->timeout_ms,
 		.timeout_ms = may_take_long(request) ? 0 : server->timeout_ms,
 		.should_stop = should_stop,
+		.connect = server->connect,
 		.context = transfer,
 		.reason = transfer->reason,
 	};
@@ -516,67 +521,6 @@ enum ary_status ary_transfer_skip(struct ary_transfer *transfer, const struct ar
 	(void)ary_fail(err, ARY_IO, "%.100s: the request timed out", server->url.base);
 	err->os_errno = ETIMEDOUT;
 	return ARY_IO;
-}
-
-/* ---- Reading the reply ---- */
-
-const char *ary_transfer_header(const struct ary_transfer *transfer, const char *name)
-{
-	struct curl_header *header;
-
-	if (transfer->curl == NULL ||
-	    curl_easy_header(transfer->curl, name, 0, CURLH_HEADER, -1, &header) != CURLHE_OK)
-		return "";
-	return header->value;
-}
-
-/* Whether the reply's ETag has our format, a quoted number. Sets *NUMBER_OUT to that number, or to
- * 0. */
-static bool read_etag(const struct ary_transfer *transfer, uint64_t *number_out)
-{
-	struct ary_bytes tag = ary_bytes_of(ary_transfer_header(transfer, "ETag"));
-	struct ary_bytes suffix;
-
-	*number_out = 0;
-	return ary_etag_unquote(&tag) && ary_parse_u64(ary_cut_digits(tag, &suffix), number_out) &&
-	       suffix.size == 0;
-}
-
-bool ary_transfer_is_ours(const struct ary_transfer *transfer)
-{
-	uint64_t number;
-
-	if (read_etag(transfer, &number))
-		return true;
-	/* Aryavarth sends this header with values, and it survives a proxy that strips the ETag. */
-	if (strcmp(ary_transfer_header(transfer, "Content-Security-Policy"), "sandbox") == 0)
-		return true;
-	return transfer->reply.is_problem;
-}
-
-uint64_t ary_transfer_etag(const struct ary_transfer *transfer)
-{
-	uint64_t number;
-
-	(void)read_etag(transfer, &number);
-	return number;
-}
-
-bool ary_transfer_is_from_cluster(const struct ary_transfer *transfer)
-{
-	return *ary_transfer_header(transfer, "Aryavarth-Seq") != '\0';
-}
-
-bool ary_transfer_note_foreign(const struct ary_transfer *transfer, struct ary_error *err)
-{
-	unsigned status = transfer->status;
-	bool is_odd = (status == 200 && err->status == ARY_CORRUPT) || status == 404 ||
-		      status == 405 || status == 501;
-
-	if (!is_odd || ary_transfer_is_ours(transfer))
-		return false;
-	(void)ary_fail(err, err->status, "%s; " ARY_OTHER_SERVER, err->text);
-	return true;
 }
 
 static void release_own(struct ary_transfer *transfer)

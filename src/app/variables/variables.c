@@ -6,8 +6,7 @@
 #include <stdio.h>
 
 #include "app/client/history_lines.h"
-#include "app/client/local.h"
-#include "app/client/local_feed.h"
+#include "app/client/inner_server.h"
 #include "app/options/console.h"
 #include "base/alloc.h"
 #include "log/placement_map.h"
@@ -188,26 +187,23 @@ static void keep_latest(struct ary_variables *variables, size_t first, uint64_t 
 	variables->count = kept;
 }
 
-static enum ary_exit read_feed(struct loader *loader, struct ary_store *store)
+static enum ary_exit read_feed(struct loader *loader)
 {
 	const struct ary_config *config = loader->variables->config;
 	const struct ary_change_query query = {.prefix = ary_bytes_of(loader->prefix)};
 
 	/* Only `export` has --at, and its one prefix is --prefix. */
 	if (config->is_set[ARY_OPTION_at])
-		return ary_history_lines_read(config, store, false, handle_line, loader, NULL);
-	if (store == NULL)
-		return ary_change_stream_read(config, &query, handle_line, loader, NULL);
-	return ary_local_feed_read(store, &query, handle_line, loader);
+		return ary_history_lines_read(config, false, handle_line, loader, NULL);
+	return ary_change_stream_read(config, &query, handle_line, loader, NULL);
 }
 
-static enum ary_exit load_prefix(struct ary_variables *variables, struct ary_store *store,
-				 const char *prefix)
+static enum ary_exit load_prefix(struct ary_variables *variables, const char *prefix)
 {
 	struct loader loader = {.variables = variables,
 				.prefix = prefix,
 				.first = variables->count};
-	enum ary_exit code = read_feed(&loader, store);
+	enum ary_exit code = read_feed(&loader);
 
 	ary_buf_release(&loader.scratch);
 	ary_buf_release(&loader.parts);
@@ -231,16 +227,13 @@ static enum ary_exit load_prefix(struct ary_variables *variables, struct ary_sto
 enum ary_exit ary_variables_load(struct ary_variables *variables, const char *const *prefixes,
 				 size_t count)
 {
-	struct ary_store *store;
-	enum ary_exit code = ary_local_open(variables->config, ARY_LOCAL_READ, &store);
+	enum ary_exit code = ARY_EXIT_OK;
 
-	if (code != ARY_EXIT_OK)
-		return code;
 	for (size_t i = 0; i < count && code == ARY_EXIT_OK; i++)
-		code = load_prefix(variables, store, prefixes[i]);
+		code = load_prefix(variables, prefixes[i]);
 	if (code == ARY_EXIT_OK)
 		keep_latest(variables, 0, 0);
-	return ary_local_close(store, code);
+	return ary_inner_server_stop(code);
 }
 
 enum ary_exit ary_variables_refuse(const struct ary_variable *variable, const char *reason)

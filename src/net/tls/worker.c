@@ -134,7 +134,7 @@ static bool open_connection(struct ary_tls_worker *worker, struct ary_tls_connec
 	struct ary_tls_terminator *tls = worker->tls;
 	int ends[2];
 
-	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends) != 0)
+	if (ary_net_open_pair(ends, NULL) != ARY_OK)
 		return false;
 	ary_buffers_bound_pair(ends[0]);
 	ary_buffers_bound_pair(ends[1]);

@@ -171,22 +171,16 @@ static void open_latch(struct ary_write *write)
 	ary_latch_open(write->context);
 }
 
-enum ary_status ary_write_await(void (*submit)(struct ary_store *store, struct ary_write *write),
-				struct ary_store *store, struct ary_write *write)
+enum ary_status ary_store_write(struct ary_store *store, struct ary_write *write)
 {
 	struct ary_latch latch;
 	ary_latch_init(&latch);
 	write->done = open_latch;
 	/* cppcheck-suppress autoVariables ; nobody looks at it after open_latch, awaited below */
 	write->context = &latch;
-	submit(store, write);
+	ary_store_submit(store, write);
 	ary_latch_wait_and_release(&latch);
 	return write->status;
-}
-
-enum ary_status ary_store_write(struct ary_store *store, struct ary_write *write)
-{
-	return ary_write_await(ary_store_submit, store, write);
 }
 
 /* ---- Choosing the writes of a group ---- */

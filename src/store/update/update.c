@@ -439,11 +439,6 @@ void ary_update_submit(struct ary_store *store, struct ary_write *write)
 	write->done(write);
 }
 
-enum ary_status ary_update_write(struct ary_store *store, struct ary_write *write)
-{
-	return ary_write_await(ary_update_submit, store, write);
-}
-
 void ary_update_refuse_queued(struct ary_store *store, const struct ary_error *err)
 {
 	struct ary_updater *updater = store->updater;

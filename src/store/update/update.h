@@ -128,9 +128,6 @@ void ary_update_set_budget(struct ary_store *store, struct ary_budget *budget);
 /* As ary_store_submit, for a WRITE with ARY_WRITE_UPDATE. Its `done` may run on any thread. */
 void ary_update_submit(struct ary_store *store, struct ary_write *write);
 
-/* As ary_store_write, for a WRITE with ARY_WRITE_UPDATE. */
-enum ary_status ary_update_write(struct ary_store *store, struct ary_write *write);
-
 /* Fails the updates that wait for a round with ERR, on this thread. */
 void ary_update_refuse_queued(struct ary_store *store, const struct ary_error *err);
 

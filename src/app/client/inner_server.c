@@ -1,0 +1,119 @@
+/* SPDX-License-Identifier: MIT */
+#include "app/client/inner_server.h"
+
+#include <string.h>
+
+#include "app/options/console.h"
+#include "http/server.h"
+
+enum {
+	NEVER_MS = INT32_MAX,
+	CONNECTIONS_MAX = 8,
+	HEADER_BYTES_MAX = 2048,
+	HEADER_FIELDS_MAX = 16,
+	/* The longest stored key, which a page's `next` or a Location may have. */
+	STORED_KEY_BYTES_MAX = 4096,
+};
+
+static struct {
+	const struct ary_config *config;
+	bool may_write;
+	struct ary_store *store;
+	struct ary_replica *replica;
+	struct ary_api *api;
+	struct ary_server *server;
+} inner;
+
+static enum ary_status serve(const struct ary_config *config, struct ary_error *err)
+{
+	uint64_t named_bytes = strlen(config->argument_count > 0 ? config->arguments[0] : "") +
+			       strlen(config->prefix) + strlen(config->contains) +
+			       strlen(config->at);
+	const struct ary_server_options options = {
+		.loops = 1,
+		.connections_max = CONNECTIONS_MAX,
+		.header_timeout_ms = NEVER_MS,
+		.body_timeout_ms = NEVER_MS,
+		.reply_timeout_ms = NEVER_MS,
+		.idle_timeout_ms = NEVER_MS,
+		/* Percent-encoding triples a byte. */
+		.target_bytes_max = 3 * (named_bytes + 2 * STORED_KEY_BYTES_MAX),
+		.header_bytes_max = HEADER_BYTES_MAX,
+		.header_fields_max = HEADER_FIELDS_MAX,
+		.key_bytes_max = STORED_KEY_BYTES_MAX,
+	};
+
+	inner.api = ary_api_create(&(struct ary_api_options){
+		.env = ary_env_posix(),
+		.key_bytes_max = UINT32_MAX,
+		.value_bytes_max = config->max_value_bytes,
+		.target_bytes_max = UINT32_MAX,
+		.header_bytes_max = HEADER_BYTES_MAX,
+		.header_fields_max = HEADER_FIELDS_MAX,
+		.flight_bytes_max = INT64_MAX,
+		.watchers_max = CONNECTIONS_MAX,
+		.version = PACKAGE_VERSION,
+		.is_inner = true,
+	});
+	inner.replica = ary_replica_solo(inner.store);
+	ary_api_set_serving(inner.api, inner.replica);
+	return ary_server_start(&options, inner.api, NULL, &inner.server, err);
+}
+
+enum ary_exit ary_inner_server_start(const struct ary_config *config, enum ary_local_use use)
+{
+	struct ary_error err;
+
+	if (inner.store != NULL)
+		return ARY_EXIT_OK;
+	enum ary_exit code = ary_local_open(config, use, &inner.store);
+	inner.config = config;
+	inner.may_write = use == ARY_LOCAL_WRITE || use == ARY_LOCAL_CREATE;
+	if (inner.store == NULL || serve(config, &err) == ARY_OK)
+		return code;
+	return ary_inner_server_stop(ary_local_refused(&err));
+}
+
+static int connect_inner(void)
+{
+	return ary_server_connect(inner.server);
+}
+
+enum ary_exit ary_inner_server_reach(const struct ary_config *config, enum ary_local_use use,
+				     struct ary_endpoint *out)
+{
+	enum ary_exit code = ary_inner_server_start(config, use);
+	bool is_inner = inner.store != NULL;
+	struct ary_error err;
+
+	if (code != ARY_EXIT_OK)
+		return code;
+	if (ary_endpoint_open(config, is_inner ? "http://127.0.0.1" : config->server,
+			      is_inner ? NEVER_MS : config->timeout_ms, out, &err) != ARY_OK)
+		return ary_complain(ARY_EXIT_STORE, "%s", err.text);
+	out->direct = is_inner;
+	out->connect = is_inner ? connect_inner : NULL;
+	return ARY_EXIT_OK;
+}
+
+struct ary_store *ary_inner_server_store(void)
+{
+	return inner.store;
+}
+
+enum ary_exit ary_inner_server_stop(enum ary_exit code)
+{
+	if (inner.store == NULL)
+		return code;
+	if (inner.may_write && code <= ARY_EXIT_MISS)
+		ary_local_compact_if_due(inner.store, inner.config);
+	ary_replica_close_gate(inner.replica);
+	while (ary_replica_drain(inner.replica, NEVER_MS) != ARY_OK)
+		continue;
+	ary_server_stop(inner.server);
+	code = ary_local_close(inner.store, code);
+	ary_replica_destroy(inner.replica);
+	ary_api_destroy(inner.api);
+	memset(&inner, 0, sizeof(inner));
+	return code;
+}
