@@ -443,6 +443,20 @@ enum ary_status ary_net_open_pair(int ends[2], struct ary_error *err)
 		       : ary_fail_errno(err, errno, "cannot make a pair of sockets");
 }
 
+int ary_net_open_stand_in(struct sockaddr *address_out, unsigned *size_out)
+{
+	int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+
+	/* Given only the family, the kernel chooses a name of 6 bytes. */
+	*address_out = (struct sockaddr){.sa_family = AF_UNIX};
+	*size_out = sizeof(*address_out);
+	if (fd < 0 || (bind(fd, address_out, sizeof(sa_family_t)) == 0 &&
+		       getsockname(fd, address_out, size_out) == 0))
+		return fd;
+	ary_net_close(fd);
+	return -1;
+}
+
 enum ary_status ary_net_open_dead(int *fd_out, struct ary_error *err)
 {
 	int ends[2];

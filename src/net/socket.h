@@ -88,6 +88,12 @@ ARY_MUST_CHECK bool ary_net_replace(int fd, int with_fd);
  * with BUSY if the process is out of descriptors. */
 ARY_MUST_CHECK enum ary_status ary_net_open_pair(int ends[2], struct ary_error *err);
 
+struct sockaddr;
+
+/* Returns a socket, owned, that can connect to *ADDRESS_OUT without a network or a listener: the
+ * address is its own. -1: the process is out of descriptors. */
+int ary_net_open_stand_in(struct sockaddr *address_out, unsigned *size_out);
+
 /* Opens a dead socket: reads return EOF, and writes fail. The caller owns the descriptor *FD_OUT.
  * Fails with BUSY if the process is out of descriptors. */
 ARY_MUST_CHECK enum ary_status ary_net_open_dead(int *fd_out, struct ary_error *err);

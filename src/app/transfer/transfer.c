@@ -131,6 +131,29 @@ static int watch_progress(void *context, curl_off_t get_total, curl_off_t got, c
 	return should_stop(transfer) || transfer->has_stalled || transfer->is_frozen;
 }
 
+/* libcurl 7.88 connects even a socket that it is told is connected. So it gets a stand-in, which
+ * the endpoint's own socket replaces before the request. */
+static curl_socket_t open_stand_in(void *context, curlsocktype purpose, struct curl_sockaddr *to)
+{
+	struct ary_transfer *transfer = context;
+
+	(void)purpose;
+	transfer->stand_in = ary_net_open_stand_in(&to->addr, &to->addrlen);
+	to->family = to->addr.sa_family;
+	return transfer->stand_in;
+}
+
+static bool replace_stand_in(struct ary_transfer *transfer)
+{
+	int fd = transfer->server->connect();
+	bool is_replaced = fd >= 0 && ary_net_replace(transfer->stand_in, fd);
+
+	if (fd >= 0)
+		ary_net_close(fd);
+	transfer->stand_in = -1;
+	return is_replaced;
+}
+
 /* libcurl calls this before each attempt to send the request. Refuses to resend a write. */
 static int count_attempt(void *context, char *their_address, char *our_address, int their_port,
 			 int our_port)
@@ -142,6 +165,8 @@ static int count_attempt(void *context, char *their_address, char *our_address, 
 	(void)their_port;
 	(void)our_port;
 	if (ary_transfer_is_write(transfer) && transfer->times_sent > 0)
+		return CURL_PREREQFUNC_ABORT;
+	if (transfer->stand_in >= 0 && !replace_stand_in(transfer))
 		return CURL_PREREQFUNC_ABORT;
 	transfer->times_sent++;
 	return CURL_PREREQFUNC_OK;
@@ -258,6 +283,10 @@ static void set_common_options(struct ary_transfer *transfer)
 	curl_easy_setopt(curl, CURLOPT_MAXCONNECTS, 1L);
 	if (server->direct)
 		curl_easy_setopt(curl, CURLOPT_PROXY, "");
+	if (server->connect != NULL) {
+		curl_easy_setopt(curl, CURLOPT_OPENSOCKETFUNCTION, open_stand_in);
+		curl_easy_setopt(curl, CURLOPT_OPENSOCKETDATA, transfer);
+	}
 	curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, transfer->reason);
 	curl_easy_setopt(curl, CURLOPT_HTTPHEADER, transfer->fields);
 	curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, receive_body);
@@ -290,6 +319,7 @@ static void reset(struct ary_transfer *transfer)
 	ary_reply_release(&transfer->reply);
 	transfer->sink_bytes = 0;
 	transfer->times_sent = 0;
+	transfer->stand_in = -1;
 	transfer->body_sent = 0;
 	transfer->source_failed = false;
 	transfer->is_truncated = false;
@@ -491,7 +521,6 @@ enum ary_status ary_transfer_attempt(struct ary_transfer *transfer,
 		.connect_ms = ping_ms > 0 ? ping_ms : server->timeout_ms,
 		.timeout_ms = may_take_long(request) ? 0 : server->timeout_ms,
 		.should_stop = should_stop,
-		.connect = server->connect,
 		.context = transfer,
 		.reason = transfer->reason,
 	};

@@ -162,32 +162,12 @@ static CURLcode perform(CURL *curl, uint64_t connect_ms, uint64_t timeout_ms,
 	return code;
 }
 
-static curl_socket_t open_socket(void *request, curlsocktype purpose, struct curl_sockaddr *address)
-{
-	(void)purpose;
-	(void)address;
-	return ((struct ary_dial_request *)request)->connect();
-}
-
-static int skip_connect(void *context, curl_socket_t fd, curlsocktype purpose)
-{
-	(void)context;
-	(void)fd;
-	(void)purpose;
-	return CURL_SOCKOPT_ALREADY_CONNECTED;
-}
-
 CURLcode ary_dial_perform(CURL *curl, struct ary_dial_request *request)
 {
 	struct ary_dial dial;
 	bool needs_lookup = false;
 
 	ary_dial_set_options(curl);
-	if (request->connect != NULL) {
-		curl_easy_setopt(curl, CURLOPT_OPENSOCKETFUNCTION, open_socket);
-		curl_easy_setopt(curl, CURLOPT_OPENSOCKETDATA, request);
-		curl_easy_setopt(curl, CURLOPT_SOCKOPTFUNCTION, skip_connect);
-	}
 	if (!init_for(&dial, request))
 		return perform(curl, request->connect_ms, request->timeout_ms, NULL);
 	curl_easy_setopt(curl, CURLOPT_RESOLVER_START_FUNCTION, refuse_lookup);

@@ -49,9 +49,8 @@ struct ary_dial_request {
 	uint64_t timeout_ms; /* 0: none */
 	bool (*should_stop)(void *context); /* polled during the lookup; may be NULL */
 	void *context;
-	int (*connect)(void); /* returns the socket for a new connection, or -1; may be NULL */
-	char *reason;	      /* libcurl's error buffer */
-	bool is_unresolved;   /* result: the lookup has timed out, and goes on */
+	char *reason;	    /* libcurl's error buffer */
+	bool is_unresolved; /* result: the lookup has timed out, and goes on */
 };
 
 /* As curl_easy_perform. If the environment names a proxy, libcurl does the lookup, because only
