@@ -69,7 +69,7 @@ fill_unequal_boxes() (
 # Upgrades clusters of each commit in ARYAVARTH_RELEASE while clients write. The shards of 3133ebc
 # lack shard IDs and the entry Jump, and have tests of their own. Every later release has backup
 # folders, which both versions must read and continue. From 0.4.0 on, a full cluster is upgraded
-# too.
+# too. From 0.5.0 on, command lines with --dir are compared.
 upgrade_from_releases() (
 	new=$root/build/test/aryavarth passed=0 failed=0
 	need_packages iproute2 nftables python3 && build_program || exit
@@ -94,6 +94,10 @@ upgrade_from_releases() (
 		if git -C "$root" merge-base --is-ancestor a52d0da0 "$commit"; then
 			ARYAVARTH=$new check "a full cluster of $commit is upgraded" \
 				may_skip "$root/tests/cluster/upgrade-full" "$old"
+		fi
+		if git -C "$root" merge-base --is-ancestor 35a7331b "$commit"; then
+			check "command lines do what they did in $commit" \
+				may_skip in_memory "$root/tests/cli/same-as-release" "$old" "$new"
 		fi
 	done
 	check "the record of 0.4.0 has its schemas" is_record_of a52d0da0
