@@ -140,7 +140,7 @@ class Generator:
         arguments = getattr(self, "make_" + command)()
         self.add_one_of(0.12, STORE_FLAGS)
         if command in ("set", "rm", "incr", "expire", "patch", "undo"):
-            self.add_one_of(0.25, LIMIT_FLAGS)
+            self.add_one_of(0.2, LIMIT_FLAGS)
             self.add_one_of(0.05, COMPACT_FLAGS | {"--compact-stale-bytes": ["0"]})
         env = {}
         if self.chance(0.25):
@@ -260,7 +260,7 @@ class Generator:
         return [key, self.value(PATCHES[:4] * 3 + PATCHES, PATCHES + LONG_PATCHES * 2)]
 
     def make_undo(self):
-        self.add(0.97, "--at", TIMES)
+        self.add(0.97, "--at", TIMES + ["20", "40", "1130", "1140"] * 4)
         self.add(0.7, "--prefix", [self.prefix()])
         self.add(0.4, "--dry-run")
         return []

@@ -34,6 +34,8 @@ NOBODY = 65534
 KINDS = {"plain": 5, "compacted": 2, "limited": 1, "cache": 1, "shard": 2, "missing": 1, "empty": 1,
          "file": 0.3, "link": 0.3, "unwritable": 1, "unreadable": 0.3, "held": 0.5, "node": 1,
          "restoring": 1, "torn": 0.5, "damaged": 0.5, "full": 1}
+# After some lines, few of the keys are left. The first write ends some kinds.
+LINES_OF_A_COPY = {"missing": 3, "empty": 3, "torn": 3, "held": sys.maxsize}
 TIME = re.compile(rb"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?Z|(?<!\d)[1-9]\d{12}(?!\d)")
 NOISE = [(re.compile(pattern), text) for pattern, text in [
     (rb'"crc":"\w{8}"', b'"crc":CRC'),
@@ -41,11 +43,14 @@ NOISE = [(re.compile(pattern), text) for pattern, text in [
     (rb'((?:_ms|_us|seconds)"?[ :=]+)[\d.]{1,9}\b', rb"\1DURATION"),
     (rb"(process|pid)([ =])\d+", rb"\1\2PID"),
     (rb"aryavarth-[0-9a-f]{16}", b"aryavarth-ID"),
-    (rb'(index_bytes"?[ :]+)\d+', rb"\1SIZE"),  # depends on the seed of the hash
+    (rb'((?:index_bytes|free_bytes|"others")"?[ :=]+)\d+', rb"\1N"),
+    (rb"-[0-9a-f]{8}\.log", b"-CRC.log"),
+    (rb'"durable":\d+,', b""),  # only the first record of a group commit has it
 ]]
 # The changes since the release that the changelog lists: a pattern in the output of either program,
 # and its replacement.
 CHANGED = [(re.compile(pattern), text) for pattern, text in [
+    (rb'(reserve_bytes"?[ :=]+)\d+', rb"\1N"),
 ]]
 
 
@@ -216,9 +221,10 @@ class Twin:
         return [self.store, *sorted(self.store.rglob("*"))] if self.store.exists() else []
 
     def data(self):
-        """The names of the files, and the records of the log and of the history."""
+        """The names of the files with the inherited options, and the records of all segments."""
         paths = self.paths()
-        return (b"\n".join(bytes(path.relative_to(self.folder)) for path in paths),
+        return (b"\n".join([*(bytes(path.relative_to(self.folder)) for path in paths),
+                            *(path.read_bytes() for path in paths if path.name == "OPTIONS")]),
                 b"".join(path.read_bytes().rstrip(b"\n") + b"\n"
                          for path in paths if path.suffix == ".log"))
 
@@ -275,7 +281,8 @@ class Comparison:
         names = "exit status", "standard output", "standard error", "connections", "files", "log"
         found = {name: pair for name, old, new in zip(names, *results)
                  if (pair := first_difference(old, new))}
-        is_same = "files" not in found and "log" not in found
+        # Noise of different lengths would show in the sizes that later commands print.
+        is_same = not {"files", "log"} & found.keys() and len(results[0][-1]) == len(results[1][-1])
         if keeps_type and status == b"0":
             found.pop("standard error", None)
             found.pop("log", None)
@@ -298,8 +305,7 @@ class Comparison:
                                             lambda key: self.old.stat(key).get("seq", 0))
         with contextlib.ExitStack() as stack:
             for number in range(count):
-                # The first write, or even read, ends these states.
-                if number == 0 or kind in ("missing", "empty", "torn") and number % 3 == 0:
+                if number % LINES_OF_A_COPY.get(kind, 15) == 0:
                     for twin in self.old, self.new:
                         twin.prepare(kind, source)
                         stack.callback(twin.remove)
