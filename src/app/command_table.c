@@ -38,6 +38,7 @@ static const struct ary_command commands[] = {
 	    "the response of a server gets lost, the command says that it is unknown whether "
 	    "the value was stored, and does not send it again.",
 	  .examples = "aryavarth set greeting 'hello, world'\n"
+		      "aryavarth set --json maintenance false\n"
 		      "aryavarth set offset -5\n"
 		      "aryavarth set picture - <picture.png\n"
 		      "aryavarth set --ttl 12h --if-absent lock me\n"

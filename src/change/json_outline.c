@@ -265,14 +265,15 @@ size_t ary_json_outline_nodes_max(struct ary_bytes text)
 	return 1 + (size_t)ary_min_u64(colons, text.size / 4);
 }
 
-enum ary_status ary_json_outline_init(struct ary_json_outline *outline, struct ary_bytes text,
-				      unsigned depth_max, const char *subject,
-				      struct ary_error *err)
+/* Without OUTLINE, TEXT is read as if it were inside an array, which records no nodes. */
+static enum ary_status parse(struct ary_json_outline *outline, struct ary_bytes text,
+			     unsigned depth_max, const char *subject, struct ary_error *err)
 {
 	struct ary_json_outline made = {.text = text};
 	struct reader reader = {.outline = &made,
 				.text = text,
 				.depth_max = depth_max,
+				.open_arrays = outline == NULL,
 				.subject = subject,
 				.err = err};
 
@@ -283,6 +284,8 @@ enum ary_status ary_json_outline_init(struct ary_json_outline *outline, struct a
 	if (ary_bytes_are_utf16(text))
 		return ary_fail(err, ARY_INVALID,
 				"%s is not JSON in UTF-8, but UTF-16; " ARY_UTF16_HINT, subject);
+	if (outline == NULL)
+		return read_text(&reader) ? ARY_OK : reader.status;
 	size_t count = ary_json_outline_nodes_max(text);
 	if (count > SIZE_MAX / sizeof(struct ary_json_node) ||
 	    !ary_buf_reserve(&made.nodes, count * sizeof(struct ary_json_node)))
@@ -293,6 +296,19 @@ enum ary_status ary_json_outline_init(struct ary_json_outline *outline, struct a
 	}
 	*outline = made;
 	return ARY_OK;
+}
+
+enum ary_status ary_json_outline_init(struct ary_json_outline *outline, struct ary_bytes text,
+				      unsigned depth_max, const char *subject,
+				      struct ary_error *err)
+{
+	return parse(outline, text, depth_max, subject, err);
+}
+
+enum ary_status ary_json_outline_check(struct ary_bytes text, unsigned depth_max,
+				       const char *subject, struct ary_error *err)
+{
+	return parse(NULL, text, depth_max, subject, err);
 }
 
 void ary_json_outline_release(struct ary_json_outline *outline)

@@ -37,6 +37,10 @@ ARY_MUST_CHECK enum ary_status ary_json_outline_init(struct ary_json_outline *ou
 						     struct ary_bytes text, unsigned depth_max,
 						     const char *subject, struct ary_error *err);
 
+/* As ary_json_outline_init, but only checks TEXT, which needs no memory. */
+ARY_MUST_CHECK enum ary_status ary_json_outline_check(struct ary_bytes text, unsigned depth_max,
+						      const char *subject, struct ary_error *err);
+
 /* Returns an upper bound for the nodes of TEXT, without parsing it. */
 size_t ary_json_outline_nodes_max(struct ary_bytes text);
 

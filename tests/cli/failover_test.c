@@ -89,7 +89,7 @@ TEST(write_fails_over_only_if_nothing_was_stored)
 		bool goes_on = failures[i].has_stored_nothing;
 
 		start(&pair, "204 No Content", "");
-		RUN(&pair.first, &pair.program, NULL, "set", "k", "v", pair.option);
+		RUN(&pair.first, &pair.program, NULL, "set", "--type=", "k", "v", pair.option);
 		script_expect(&pair.program, goes_on ? 0 : 3, "",
 			      goes_on ? NULL : url_of(&pair.first));
 		end(&pair, goes_on);

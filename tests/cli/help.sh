@@ -33,7 +33,7 @@ for command in $commands; do
 	check "$command --help is help $command" cmp -s "$work/$command.help" "$work/out"
 done
 equals "the options of help set" "$(grep -o '^  --[a-z-]*' "$work/set.help" | xargs)" \
-	'--dir --server --token-file --ttl --if-absent --if-match --type'
+	'--dir --server --token-file --ttl --if-absent --if-match --type --json --text'
 check "help set points to the rest" grep -q 'help set --all' "$work/set.help"
 statuses_of() { grep -o '^  [0-9] ' "$work/$1.help" | xargs; }
 equals "the statuses of set" "$(statuses_of set)" '0 1 2 3'

@@ -45,13 +45,13 @@ TEST(set_sends_no_content_type_and_expects_100_continue_for_large_bodies)
 	char large[20001];
 
 	script_start(&script, script_answer_alike);
-	RUN(&script, &program, "x", "set", "k", "-", script.url);
+	RUN(&script, &program, "x", "set", "--type=", "k", "-", script.url);
 	script_expect(&program, 0, "", NULL);
 	assert_null(strstr(script.head, "Content-Type"));
 	assert_null(strstr(script.head, "Expect"));
 	memset(large, 'x', sizeof(large) - 1);
 	large[sizeof(large) - 1] = '\0';
-	RUN(&script, &program, large, "set", "k", "-", script.url);
+	RUN(&script, &program, large, "set", "--type=", "k", "-", script.url);
 	script_expect(&program, 0, "", NULL);
 	assert_non_null(strstr(script.head, "Expect: 100-continue\r\n"));
 	assert_non_null(strstr(script.head, "Content-Length: 20000\r\n"));
@@ -78,7 +78,7 @@ TEST(health_ignores_http_proxy_but_get_uses_it)
 TEST(unreadable_stdin_is_reported_as_a_local_error)
 {
 	struct script script = {.status = "204 No Content"};
-	const char *const words[] = {"set", "k", "-", script.url, NULL};
+	const char *const words[] = {"set", "--type=", "k", "-", script.url, NULL};
 	struct program program;
 	size_t size = 2 * (size_t)MIB;
 	int file = memfd_create("half", MFD_CLOEXEC);
@@ -177,7 +177,7 @@ TEST(commands_fail_and_say_so_if_another_web_server_answers_at_the_address)
 	}
 	/* One that stores files would seem to do as it is told. */
 	script.status = "201 Created";
-	RUN(&script, &program, NULL, "set", "k", "v", script.url);
+	RUN(&script, &program, NULL, "set", "--type=", "k", "v", script.url);
 	script_expect(&program, 3, "", "another web server answers at this address");
 	script.status = "404 Not Found";
 	for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
@@ -219,7 +219,7 @@ TEST(get_and_set_accept_a_weak_or_missing_etag)
 		script.fields = fields[i];
 		RUN(&script, &program, NULL, "get", "k", script.url);
 		script_expect(&program, 0, "value", NULL);
-		RUN(&script, &program, NULL, "set", "k", "v", script.url);
+		RUN(&script, &program, NULL, "set", "--type=", "k", "v", script.url);
 		script_expect(&program, 0, "", NULL);
 	}
 	script_end(&script);
@@ -252,7 +252,7 @@ TEST(server_error_is_printed_on_one_line_without_control_characters)
 	struct program program;
 
 	script_start(&script, script_answer_alike);
-	RUN(&script, &program, NULL, "set", "k", "v", script.url);
+	RUN(&script, &program, NULL, "set", "--type=", "k", "v", script.url);
 	assert_null(strchr(program.err, '\033'));
 	script_expect(&program, 3, "", "space: a b");
 	assert_int_equal(stub_requests(script.stub), 1);
@@ -302,7 +302,7 @@ TEST(lost_response_fails_a_read_and_gives_a_write_an_unknown_outcome)
 	struct program program;
 
 	script_start(&script, script_answer_alike);
-	RUN(&script, &program, NULL, "set", "k", "v", script.url);
+	RUN(&script, &program, NULL, "set", "--type=", "k", "v", script.url);
 	script_expect(&program, 3, "", "it is unknown whether this was done: http://127.0.0.1:");
 	assert_int_equal(stub_requests(script.stub), 1);
 	RUN(&script, &program, NULL, "rm", "k", script.url);
@@ -317,6 +317,42 @@ TEST(lost_response_fails_a_read_and_gives_a_write_an_unknown_outcome)
 	script_end(&script);
 }
 
+TEST(set_that_gets_no_response_about_the_type_sends_no_write)
+{
+	struct script script = {.reply = {.hangs = true}};
+	struct program program;
+
+	script_start(&script, script_answer_alike);
+	RUN(&script, &program, NULL, "set", "k", "v", script.url, "--timeout-ms=500");
+	assert_null(strstr(program.err, "unknown"));
+	script_expect(&program, 3, "", "timed out");
+	assert_string_equal(script.target, "/keys?key=k&include=meta");
+	script_end(&script);
+}
+
+static void fail_reads(void *context, const struct stub_request *request, struct stub_reply *reply)
+{
+	struct script *script = context;
+
+	script_note(script, request);
+	script->status = strstr(script->target, "include=meta") != NULL
+				 ? "500 Internal Server Error"
+				 : "200 OK";
+	script_answer_alike(script, request, reply);
+}
+
+TEST(set_that_cannot_read_the_type_stores_the_value_and_says_so)
+{
+	struct script script = {.fields = "ETag: \"7\"\r\n"};
+	struct program program;
+
+	script_start(&script, fail_reads);
+	RUN(&script, &program, NULL, "set", "k", "v", script.url);
+	script_expect(&program, 0, "", "stored without a type, because the old one could not be");
+	assert_int_equal(stub_requests(script.stub), 2);
+	script_end(&script);
+}
+
 TEST(silent_server_causes_a_timeout)
 {
 	struct script script = {.reply = {.hangs = true}};
@@ -325,7 +361,7 @@ TEST(silent_server_causes_a_timeout)
 	script_start(&script, script_answer_alike);
 	RUN(&script, &program, NULL, "get", "k", script.url, "--timeout-ms=1500");
 	script_expect(&program, 3, "", "timed out");
-	RUN(&script, &program, NULL, "set", "k", "v", script.url, "--timeout-ms=1500");
+	RUN(&script, &program, NULL, "set", "--type=", "k", "v", script.url, "--timeout-ms=1500");
 	script_expect(&program, 3, "", "it is unknown whether this was done");
 	RUN(&script, &program, "{\"Rm\":{\"key\":\"k\"}}", "import", "-", script.url,
 	    "--timeout-ms=1500");
@@ -342,7 +378,7 @@ TEST(failed_connect_is_not_reported_as_an_unknown_outcome)
 
 	script_start(&script, script_answer_alike);
 	script_end(&script);
-	RUN(&script, &program, NULL, "set", "k", "v", script.url);
+	RUN(&script, &program, NULL, "set", "--type=", "k", "v", script.url);
 	assert_null(strstr(program.err, "unknown"));
 	script_expect(&program, 3, "", "Failed to connect");
 	RUN(&script, &program, "{\"Rm\":{\"key\":\"k\"}}", "import", "-", script.url);
@@ -356,13 +392,13 @@ TEST(unexpected_response_gives_a_write_an_unknown_outcome)
 	struct program program;
 
 	script_start(&script, script_answer_alike);
-	RUN(&script, &program, NULL, "set", "k", "v", script.url);
+	RUN(&script, &program, NULL, "set", "--type=", "k", "v", script.url);
 	script_expect(&program, 3, "", "it is unknown whether this was done");
 	script.status = "502 Bad Gateway";
-	RUN(&script, &program, NULL, "set", "k", "v", script.url);
+	RUN(&script, &program, NULL, "set", "--type=", "k", "v", script.url);
 	script_expect(&program, 3, "", "it is unknown whether this was done");
 	script.status = "301 Moved Permanently";
-	RUN(&script, &program, NULL, "set", "k", "v", script.url);
+	RUN(&script, &program, NULL, "set", "--type=", "k", "v", script.url);
 	assert_null(strstr(program.err, "unknown"));
 	script_expect(&program, 3, "", "a redirect");
 	script_end(&script);

@@ -220,7 +220,8 @@ TEST(ttl_none_is_retried_without_a_ttl_on_an_older_server)
 	struct program program;
 
 	script_start(&script, refuse_ttl_none);
-	RUN(&script, &program, NULL, "set", "--ttl=0", "--if-match=6", "k", "v", script.url);
+	RUN(&script, &program, NULL, "set", "--type=", "--ttl=0", "--if-match=6", "k", "v",
+	    script.url);
 	script_expect(&program, 0, "", NULL);
 	assert_int_equal(stub_requests(script.stub), 2);
 	assert_string_equal(script.target, "/keys/k");

@@ -288,7 +288,7 @@ TEST(import_is_not_retried_after_a_long_retry_after)
 	assert_int_equal(stub_requests(script.stub), 1);
 	/* A single write does not wait at all. */
 	script.fields = "Retry-After: 1\r\n";
-	RUN(&script, &program, NULL, "set", "k", "v", script.url);
+	RUN(&script, &program, NULL, "set", "--type=", "k", "v", script.url);
 	assert_null(strstr(program.err, "unknown"));
 	script_expect(&program, 3, "", "Read-only: disk");
 	assert_int_equal(stub_requests(script.stub), 2);

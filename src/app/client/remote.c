@@ -2,8 +2,6 @@
 #include "app/client/remote.h"
 
 #include <inttypes.h>
-#include <stdio.h>
-#include <string.h>
 
 #include "api/admin/report.h"
 #include "api/list/list_writer.h"
@@ -12,10 +10,7 @@
 #include "app/options/console.h"
 #include "log/json_string.h"
 
-enum {
-	TTL_FIELD_BYTES = 48,
-	PAGE_KEYS = 1000,
-};
+enum { PAGE_KEYS = 1000 };
 
 /* Adds the parameter of --stale, if CONFIG has that option. */
 static void add_consistency(const struct ary_config *config, struct ary_connection *remote)
@@ -92,133 +87,6 @@ enum ary_exit ary_remote_get(const struct ary_config *config, struct ary_bytes k
 				    remote.transfer.sink_bytes, err.text);
 	else
 		code = report_read(&remote, key, status, &err);
-	ary_connection_close(&remote);
-	return code;
-}
-
-/* Standard input as the source of a request body. */
-struct input {
-	bool was_read;
-	uint64_t bytes; /* of the value so far */
-	uint64_t bytes_max;
-	struct ary_error err; /* why a read failed */
-};
-
-enum ary_status ary_remote_check_input(uint64_t bytes, uint64_t bytes_max, struct ary_error *err)
-{
-	return bytes <= bytes_max ? ARY_OK
-				  : ary_fail(err, ARY_TOO_LARGE,
-					     "standard input has more than %" PRIu64
-					     " bytes (--max-value-bytes)",
-					     bytes_max);
-}
-
-static bool read_input(void *context, void *out, size_t size, size_t *size_out)
-{
-	struct input *input = context;
-	struct ary_buf buf = {.size = 0};
-	bool read = ary_console_read_some(size, &buf, &input->err) == ARY_OK;
-
-	input->was_read = true;
-	input->bytes += buf.size;
-	read = read &&
-	       ary_remote_check_input(input->bytes, input->bytes_max, &input->err) == ARY_OK;
-	if (read && buf.size > 0)
-		memcpy(out, buf.data, buf.size);
-	if (read)
-		*size_out = buf.size;
-	ary_buf_release(&buf);
-	return read;
-}
-
-static bool discard_body(void *context, struct ary_bytes bytes)
-{
-	(void)context;
-	(void)bytes;
-	return false;
-}
-
-/* Whether the server that accepted the PUT of KEY is Aryavarth. The reply's ETag shows that. If a
- * proxy has removed the ETag, a GET of KEY decides. */
-static bool was_stored_by_ours(struct ary_connection *remote, struct ary_bytes key)
-{
-	struct ary_transfer_request request = {.method = ARY_GET, .sink = discard_body};
-
-	if (ary_transfer_is_ours(&remote->transfer))
-		return true;
-	return ary_connection_request_key(remote, key, &request, NULL) != ARY_NO_MEMORY &&
-	       ary_transfer_is_ours(&remote->transfer);
-}
-
-/* Sends CHANGE. INPUT has the rest of the value; NULL: there is no more. */
-static enum ary_status send_change(struct ary_connection *remote, const struct ary_change *change,
-				   struct input *input, struct ary_error *err)
-{
-	char ttl[TTL_FIELD_BYTES];
-	char condition[ARY_CONDITION_FIELD_BYTES];
-	struct ary_transfer_request request = {
-		.method = ARY_PUT,
-		.body = change->value,
-		.source = input != NULL ? read_input : NULL,
-		.source_context = input,
-		.type = change->attributes.type,
-	};
-
-	if (change->ttl_s > 0) {
-		(void)snprintf(ttl, sizeof(ttl), "Aryavarth-TTL: %" PRIu64, change->ttl_s);
-		request.fields[0] = ttl;
-	}
-	if (change->has_if_seq)
-		request.fields[1] = ary_connection_condition(change->if_seq, condition);
-	return ary_connection_request_key(remote, change->key, &request, err);
-}
-
-/* Sends CHANGE, a Set, so that the server's --default-ttl does not apply. An older server refuses
- * `ttl=none` from the head of the request, and stores nothing. Such a server has no default TTL, so
- * it gets the Set without the parameter. */
-static enum ary_status send_without_ttl(struct ary_connection *remote,
-					const struct ary_change *change, struct input *input,
-					struct ary_error *err)
-{
-	enum ary_status status;
-
-	ary_connection_add(remote, "ttl", ary_bytes_of("none"));
-	status = send_change(remote, change, input, err);
-	if (status != ARY_INVALID || !ary_connection_got(remote, ARY_PROBLEM_INVALID_PARAMETER))
-		return status;
-	/* A proxy has taken the body before the server has refused it. */
-	if (input != NULL && input->was_read)
-		return ary_fail(
-			err, ARY_UNSUPPORTED,
-			"the server lacks ttl=none; leave out --ttl, or upgrade the server");
-	return send_change(remote, change, input, err);
-}
-
-enum ary_exit ary_remote_write(const struct ary_config *config, const struct ary_change *change,
-			       bool is_streamed)
-{
-	struct input input = {.bytes = change->value.size,
-			      .bytes_max = config->on_server ? UINT64_MAX
-							     : config->max_value_bytes};
-	struct input *rest = is_streamed ? &input : NULL;
-	struct ary_error err = {.status = ARY_OK};
-	struct ary_connection remote;
-	enum ary_status status;
-	enum ary_exit code = ary_connection_open(
-		config, change->if_seq == 0 ? ARY_LOCAL_CREATE : ARY_LOCAL_WRITE, &remote);
-
-	if (code != ARY_EXIT_OK)
-		return code;
-	if (config->is_set[ARY_OPTION_ttl_seconds] && change->ttl_s == 0)
-		status = send_without_ttl(&remote, change, rest, &err);
-	else
-		status = send_change(&remote, change, rest, &err);
-	if (status != ARY_OK)
-		code = ary_connection_report_change(&remote, change, NULL,
-						    remote.transfer.source_failed ? &input.err
-										  : &err);
-	else if (!was_stored_by_ours(&remote, change->key))
-		code = ary_connection_report_foreign(&remote);
 	ary_connection_close(&remote);
 	return code;
 }

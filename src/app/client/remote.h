@@ -26,16 +26,6 @@ enum ary_exit ary_remote_versions(const struct ary_config *config, struct ary_by
 enum ary_exit ary_remote_multiget(const struct ary_config *config, bool with_value,
 				  struct ary_buf *out);
 
-/* Fails with TOO_LARGE if BYTES of standard input exceed BYTES_MAX, the limit of a value. */
-ARY_MUST_CHECK enum ary_status ary_remote_check_input(uint64_t bytes, uint64_t bytes_max,
-						      struct ary_error *err);
-
-/* Sends CHANGE, a Set, to the server. Only these fields are sent: key, value, content
- * type, `ttl_s` and `if_seq`. With IS_STREAMED, the value continues on standard input, and is sent
- * as it is read. If CONFIG has --ttl none, the server's default TTL does not apply. */
-enum ary_exit ary_remote_write(const struct ary_config *config, const struct ary_change *change,
-			       bool is_streamed);
-
 /* Deletes the keys that begin with CONFIG's `prefix`, in all shards. Sets *DELETED_OUT to their
  * number. */
 enum ary_exit ary_remote_remove_prefix(const struct ary_config *config, uint64_t *deleted_out);

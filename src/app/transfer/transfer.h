@@ -114,7 +114,7 @@ struct ary_transfer {
 	bool has_streamed;	     /* the request's source or sink has been called */
 	struct curl_slist *fields;
 	unsigned times_sent;
-	int stand_in; /* a socket that waits to be replaced by the endpoint's; -1: none */
+	int stand_in;	  /* a socket that waits to be replaced by the endpoint's; -1: none */
 	size_t body_sent; /* bytes of `request.body` sent so far; used only with `request.source` */
 	bool is_truncated; /* the reply was too long for `body` */
 	char reason[CURL_ERROR_SIZE];
