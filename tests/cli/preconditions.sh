@@ -104,4 +104,19 @@ check "an existing store causes no message" [ ! -s err ]
 rm -rf data/*
 expect 0 set k v
 assert_stderr 'created a new store'
+
+# A token shows that a server may be meant, so the fallback to ./data is never silent.
+for words in 'set k v' 'get k' 'incr n' export 'backup tokenless'; do
+	for variable in ARYAVARTH_TOKEN ARYAVARTH_TOKEN_FILE; do
+		export "$variable=secret"
+		# shellcheck disable=SC2086 # these are words
+		expect 0 $words
+		assert_stderr "using the directory ./data, although $variable is set"
+		unset "$variable"
+	done
+done
+ARYAVARTH_TOKEN=secret expect 0 get k --dir ./data
+check "--dir causes no warning" [ ! -s err ]
+ARYAVARTH_TOKEN=secret ARYAVARTH_DIR=./data expect 0 get k
+check "ARYAVARTH_DIR causes no warning" [ ! -s err ]
 finish

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "app/options/client_token.h"
 #include "app/options/console.h"
 #include "base/diag.h"
 #include "change/restoring.h"
@@ -89,6 +90,17 @@ static bool may_surprise(const struct ary_config *config)
 	return status == ARY_NOT_FOUND;
 }
 
+/* A token shows that the user may have meant a server. */
+static void warn_unused_token(const struct ary_config *config)
+{
+	const char *variable = ary_client_token_variable();
+
+	if (variable != NULL && !config->is_set[ARY_OPTION_dir])
+		ary_warn("using the directory %s, although %s is set; for a server, set "
+			 "ARYAVARTH_SERVER or add --server; for this directory, add --dir",
+			 config->dir, variable);
+}
+
 /* Refuses to read *STORE if it has the restore flag, and then closes it. A write only gets a
  * warning, because it may make room for the restore, or clear the flag. */
 static enum ary_exit check_restored(enum ary_local_use use, struct ary_store **store)
@@ -112,6 +124,7 @@ enum ary_exit ary_local_open(const struct ary_config *config, enum ary_local_use
 	*out = NULL;
 	if (config->on_server)
 		return ARY_EXIT_OK;
+	warn_unused_token(config);
 	ary_local_options(config, &options);
 	options.create = use == ARY_LOCAL_CREATE || use == ARY_LOCAL_RESTORE;
 	options.progress = show_replay;

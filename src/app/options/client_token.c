@@ -103,6 +103,13 @@ enum ary_status ary_client_token_load(const char *path, char **out, struct ary_e
 	return status;
 }
 
+const char *ary_client_token_variable(void)
+{
+	if (ary_variable_is_set(VARIABLE "_FILE"))
+		return VARIABLE "_FILE";
+	return ary_variable_is_set(VARIABLE) ? VARIABLE : NULL;
+}
+
 void ary_client_token_reload(const char *path, char **token)
 {
 	char *renewed = NULL;

@@ -17,6 +17,9 @@ enum { ARY_CLIENT_TOKEN_BYTES_MAX = 16384 };
 ARY_MUST_CHECK enum ary_status ary_client_token_load(const char *path, char **out,
 						     struct ary_error *err);
 
+/* Returns the name of a variable that gives a token; NULL: there is none. */
+const char *ary_client_token_variable(void);
+
 /* Reads the file PATH again, and replaces *TOKEN (owned, may be NULL) by its token. Keeps *TOKEN if
  * PATH is empty or a pipe, cannot be read, or has no token. */
 void ary_client_token_reload(const char *path, char **token);
