@@ -232,20 +232,23 @@ static const struct ary_command commands[] = {
 	  .arguments_min = 1, .arguments_max = SIZE_MAX,
 	  .group = ARY_GROUP_DATA,
 	  .usage = "FILE... [--prefix PREFIX] [--format FORMAT]\n"
-		   "FOLDER [--prefix PREFIX]\n",
+		   "FOLDER [--prefix PREFIX]\n"
+		   "FILE... --prefix PREFIX/ --sync [--dry-run [--values]]\n",
 	  .help = "load .env, CSV or JSON files, a folder, or an export",
 	  .more = "Also reads change lines: exports, backups, and segments.\n"
 	    "Checks all files first, and applies nothing if one is malformed. FILE - is "
 	    "standard input; give it a --format, unless it has change lines, which are applied "
 	    "as they arrive.\n"
 	    "An import is not atomic: if a write fails, the earlier ones stay. $NAME in a value "
-	    "is not expanded. Standard error names what is not imported.",
+	    "is not expanded. Standard error names what is not imported.\n"
+	    "--sync also deletes the keys that the files lack, in one transaction if that fits.",
 	  .examples = "aryavarth import .env --prefix app/ --server 127.0.0.1:8080\n"
+		      "aryavarth import .env --prefix app/ --sync --dry-run\n"
 		      "aryavarth import users.csv --key id --prefix user/ --dry-run\n"
 		      "aryavarth import export.jsonl --strip-prefix prod/ --prefix test/\n",
 	  .if_missing = "To read standard input, type - as the file: aryavarth import -",
 	  .on_ok = "the files are imported",
-	  .on_miss = "of a store with shards, a shard has not got its changes",
+	  .on_miss = "a key has changed during --sync, or a shard has not got its changes",
 	  .on_failure = "a file is unreadable or malformed, or the store or the server has failed "
 	    "or refused" },
 	{ .name = "backup", .bit = ARY_FOR_BACKUP, .arguments = "FOLDER", .run = ary_cmd_backup,

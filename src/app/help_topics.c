@@ -40,6 +40,21 @@ static const struct ary_help_topic topics[] = {
 	  "A disk that was rolled back uses its lost revisions again. --after N cannot notice a "
 	    "rollback from before the command's start, if the store has reached revision N "
 	    "again.\n" },
+	{ ARY_FOR_IMPORT, "What --sync writes and deletes",
+	  "A key is written if its value, type, encoding, metadata or expiry differs. So a key "
+	    "loses a TTL that the file does not give it.\n"
+	  "A TTL that counts from the import is not renewed, if the key was last written with "
+	    "the same TTL.\n"
+	  "An entry that has expired is skipped. A lock is neither written nor deleted.\n"
+	  "The key of a skipped entry stays. So do the keys below a skipped folder or link.\n"
+	  "Several files count as one, and each must have a key. A backup that says that it is "
+	    "not complete is refused.\n" },
+	{ ARY_FOR_IMPORT, "When --sync is not one transaction",
+	  "Standard error says so if the changes are too many or too large, or span shards. The "
+	    "deletes then come first, and each change is a compare-and-swap by itself.\n"
+	  "A key that somebody writes meanwhile keeps that value. The other changes are applied, "
+	    "and the exit status is 1.\n"
+	  "Changes that span shards need the permission stats.\n" },
 	{ ARY_FOR_IMPORT, "A .env file",
 	  "A line is NAME=VALUE, perhaps after 'export'. A name has ASCII letters, digits, '_', "
 	    "'.' and '-'. Of a repeated name, the last value counts.\n"

@@ -131,11 +131,14 @@ enum ary_status ary_temp_file_read_some(struct ary_temp_file *temp, uint64_t off
 	return status;
 }
 
-enum ary_status ary_temp_file_clear(struct ary_temp_file *temp, struct ary_error *err)
+enum ary_status ary_temp_file_truncate(struct ary_temp_file *temp, uint64_t size,
+				       struct ary_error *err)
 {
-	temp->pending.size = 0;
-	temp->size = 0;
-	return ary_file_truncate(temp->file, 0, err);
+	const uint64_t written = ary_min_u64(temp->size - temp->pending.size, size);
+
+	temp->pending.size = (size_t)(size - written);
+	temp->size = size;
+	return ary_file_truncate(temp->file, written, err);
 }
 
 enum ary_status ary_temp_file_complete(struct ary_temp_file *temp, const char *suffix,

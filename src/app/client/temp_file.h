@@ -56,9 +56,9 @@ ARY_MUST_CHECK enum ary_status ary_temp_file_read_some(struct ary_temp_file *tem
 						       struct ary_span out, size_t *got_out,
 						       struct ary_error *err);
 
-/* Truncates the file to zero bytes. Fails with IO. */
-ARY_MUST_CHECK enum ary_status ary_temp_file_clear(struct ary_temp_file *temp,
-						   struct ary_error *err);
+/* Keeps only the first SIZE bytes, all of which must exist. Fails with IO. */
+ARY_MUST_CHECK enum ary_status ary_temp_file_truncate(struct ary_temp_file *temp, uint64_t size,
+						      struct ary_error *err);
 
 void ary_temp_file_close(struct ary_temp_file *temp);
 

@@ -50,7 +50,7 @@ static enum ary_status reset(struct sorter *sorter)
 {
 	ary_external_sort_release(&sorter->locations);
 	sorter->has_parts = false;
-	return ary_temp_file_clear(&sorter->lines, &sorter->err);
+	return ary_temp_file_truncate(&sorter->lines, 0, &sorter->err);
 }
 
 static enum ary_status add_line(struct sorter *sorter, const struct ary_change *change)

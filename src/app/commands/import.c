@@ -4,10 +4,12 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "app/client/local.h"
+#include "app/client/inner_server.h"
 #include "app/command.h"
 #include "app/import/detect.h"
 #include "app/import/import.h"
+#include "app/import/leftovers.h"
+#include "app/import/sync.h"
 #include "app/options/console.h"
 #include "app/shards/fan_out.h"
 
@@ -17,15 +19,16 @@ static enum ary_exit import(const struct ary_import_source *inputs,
 			    struct ary_importer_report *report)
 {
 	const struct ary_config *config = inputs->config;
-	struct ary_store *store;
-	enum ary_exit code = ary_local_open(config, ARY_LOCAL_CREATE, &store);
+	/* The lines go directly to the store. Only ary_leftovers_warn asks the inner server. */
+	enum ary_exit code = ary_inner_server_start(config, ARY_LOCAL_CREATE);
+	struct ary_store *store = ary_inner_server_store();
 
 	if (code != ARY_EXIT_OK)
 		return code;
 	code = ary_import_lines(inputs, store, report);
 	if (code == ARY_EXIT_OK && report->is_of_shard)
 		ary_import_warn_shard(config, store);
-	return ary_local_close(store, code);
+	return code;
 }
 
 /* Whether the server of CONFIG has shards, and the lines can be split among them. */
@@ -109,6 +112,9 @@ static enum ary_exit apply(const struct ary_import_source *inputs,
 	enum ary_exit code = can_fan_out(inputs->config) ? ary_import_shards(inputs, report)
 							 : import(inputs, report);
 	if (code == ARY_EXIT_OK)
+		ary_leftovers_warn(inputs->files);
+	code = ary_inner_server_stop(code);
+	if (code == ARY_EXIT_OK)
 		print_summary(inputs->files, report);
 	return code;
 }
@@ -123,7 +129,8 @@ static enum ary_exit import_files(struct ary_import_files *files)
 
 	inputs.map_line = ary_buf_view(&map_line);
 	if (code == ARY_EXIT_OK)
-		code = apply(&inputs, &report);
+		code = files->config->import_sync ? ary_sync_run(files, is_partial)
+						  : apply(&inputs, &report);
 	ary_buf_release(&map_line);
 	if (code != ARY_EXIT_OK) {
 		if (report.line == 1 && !files->all[0].is_foreign &&
@@ -144,8 +151,10 @@ enum ary_exit ary_cmd_import(const struct ary_config *config)
 {
 	struct ary_import_files files;
 	struct ary_error err;
-	enum ary_exit code;
+	enum ary_exit code = ary_sync_check_options(config);
 
+	if (code != ARY_EXIT_OK)
+		return code;
 	if (config->is_set[ARY_OPTION_import_format] &&
 	    ary_detect_named(config->import_format) == NULL)
 		return ary_complain(ARY_EXIT_USAGE, "--format must be " ARY_DETECT_FORMAT_NAMES

@@ -75,7 +75,7 @@ enum ary_status ary_watch_exec_add_part(struct ary_watch_exec *runner,
 		status = ary_temp_file_open(&runner->parts, err);
 		runner->has_parts = status == ARY_OK;
 	} else if (part->part == 0) {
-		status = ary_temp_file_clear(&runner->parts, err);
+		status = ary_temp_file_truncate(&runner->parts, 0, err);
 	}
 	return status == ARY_OK ? ary_temp_file_append(&runner->parts, part->value, err) : status;
 }

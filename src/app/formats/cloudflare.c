@@ -103,12 +103,13 @@ static void yield_pair(struct ary_json_entry *entry, struct ary_bytes key,
 	    !read_expiry(&entry->stream, fields, &set))
 		return;
 	if (ary_json_entry_is(fields[VALUE], "null")) {
-		ary_json_entry_omit(entry, "keys without a value");
+		ary_reader_skip(entry->stream.reader, "keys without a value",
+				ary_buf_view(&entry->key));
 		return;
 	}
 	if (set.attributes.expires_ms > 0 &&
 	    set.attributes.expires_ms <= entry->stream.reader->now_ms) {
-		ary_json_entry_omit(entry, "expired keys");
+		ary_reader_skip(entry->stream.reader, "expired keys", ary_buf_view(&entry->key));
 		return;
 	}
 	read_metadata(entry, fields[METADATA]);

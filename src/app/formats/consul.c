@@ -51,7 +51,7 @@ static void advance(struct ary_json_entry *entry)
 	    !ary_json_entry_base64(entry, "value", fields[VALUE], &entry->value))
 		return;
 	if (is_folder(entry)) {
-		ary_json_entry_omit(entry, "folder entries");
+		ary_reader_skip(entry->stream.reader, "folder entries", ary_buf_view(&entry->key));
 		return;
 	}
 	omit_unless_default(entry, fields[NAMESPACE], "namespaces of keys");

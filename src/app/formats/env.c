@@ -302,12 +302,18 @@ static void release(void *state)
 	ary_buf_release(&((struct env_state *)state)->text);
 }
 
+static bool is_variable(struct ary_bytes name)
+{
+	return name.size > 0 && leading_name(name).size == name.size;
+}
+
 const struct ary_format *ary_env_format(void)
 {
 	static const struct ary_format format = {
 		.name = "env",
 		.state_bytes = sizeof(struct env_state),
 		.allows_repeats = true,
+		.is_variable = is_variable,
 		.step = step,
 		.release = release,
 	};

@@ -56,7 +56,8 @@ static void read_pair(struct ary_json_entry *entry, struct response *response)
 		ary_json_entry_yield(entry,
 				     &(struct ary_change){.value = ary_buf_view(&entry->value)});
 	else
-		ary_json_entry_omit(entry, "keys with a lease");
+		ary_reader_skip(entry->stream.reader, "keys with a lease",
+				ary_buf_view(&entry->key));
 }
 
 static void read_member(struct ary_json_entry *entry, struct response *response)

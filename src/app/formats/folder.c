@@ -277,7 +277,7 @@ static enum ary_status follow_link(struct walk *walk, enum ary_subtree_kind *kin
 static enum ary_status skip(const struct ary_reader *reader, const struct walk *walk,
 			    const char *what)
 {
-	reader->omit(reader->context, what, ary_bytes_of(walk->entry.key));
+	ary_reader_skip(reader, what, ary_bytes_of(walk->entry.key));
 	return ARY_OK;
 }
 

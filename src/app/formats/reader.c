@@ -18,6 +18,13 @@ enum ary_status ary_reader_step(const struct ary_format *format, struct ary_read
 	return status;
 }
 
+void ary_reader_skip(const struct ary_reader *reader, const char *what, struct ary_bytes key)
+{
+	reader->omit(reader->context, what, key);
+	if (reader->skip != NULL)
+		reader->skip(reader->context, key);
+}
+
 void ary_reader_release(const struct ary_format *format, struct ary_reader *reader)
 {
 	if (reader->state != NULL)

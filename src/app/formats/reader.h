@@ -38,6 +38,8 @@ struct ary_reader {
 	 * "keys with a lease". NAME is the key, path or field. Both are borrowed during the
 	 * call. */
 	void (*omit)(void *context, const char *what, struct ary_bytes name);
+	/* Optional. Reports, after `omit`, that the whole entry with KEY is left out. */
+	void (*skip)(void *context, struct ary_bytes key);
 	void *context;
 	/* Set by the format: */
 	uint64_t line; /* of the entry that is yielded, or of the error; from 1; 0: none */
@@ -49,6 +51,9 @@ struct ary_format {
 	const char *name; /* for --format */
 	size_t state_bytes;
 	bool allows_repeats; /* of a key, whose last value wins; else the caller refuses them */
+	/* Set only for a kind of .env file: whether such a file can have a variable NAME. No such
+	 * name has a slash. */
+	bool (*is_variable)(struct ary_bytes name);
 	/* Reads on, yields a few changes or none, and sets `is_done` at the end of the input. Fails
 	 * with CORRUPT, INVALID, TOO_LARGE or NO_MEMORY, or as a callback has. The caller puts the
 	 * path and `line` before the text of ERR. */
@@ -60,6 +65,9 @@ struct ary_format {
 /* Calls `step` of FORMAT, and allocates the state before the first one. */
 ARY_MUST_CHECK enum ary_status ary_reader_step(const struct ary_format *format,
 					       struct ary_reader *reader, struct ary_error *err);
+
+/* For a format: reports that the entry with KEY is left out. WHAT is as for `omit`. */
+void ary_reader_skip(const struct ary_reader *reader, const char *what, struct ary_bytes key);
 
 /* Frees the state of READER, if it has one. */
 void ary_reader_release(const struct ary_format *format, struct ary_reader *reader);

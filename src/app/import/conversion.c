@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "app/formats/folder.h"
 #include "app/import/import_text.h"
 #include "app/options/console.h"
 #include "base/alloc.h"
@@ -36,6 +37,9 @@ struct ary_conversion {
 	uint64_t returns; /* old Mac files end their lines with these */
 	uint8_t buffer[READ_BYTES];
 	/* The output. */
+	ary_conversion_visitor visit; /* NULL: `lines` gets the changes */
+	void *visit_context;
+	bool has_lost_skip; /* for lack of memory, `skipped` of the files is incomplete */
 	struct ary_buf key;
 	struct ary_buf lines;
 	struct ary_bytes unread; /* of `lines` */
@@ -135,6 +139,8 @@ static enum ary_status put_line(struct ary_conversion *conversion, const struct 
 {
 	enum ary_importer_state state;
 
+	if (conversion->visit != NULL)
+		return conversion->visit(conversion->visit_context, change, conversion->sets, err);
 	if (!ary_change_encode(change, &conversion->lines))
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for a value");
 	conversion->line_count++;
@@ -187,6 +193,23 @@ static enum ary_status rename_key(struct ary_conversion *conversion, struct ary_
 	*key = ary_buf_view(&conversion->key);
 	return key->size > 0 ? ARY_OK
 			     : ary_fail(err, ARY_INVALID, "--strip-prefix leaves an empty key");
+}
+
+/* The first pass of --sync: notes that the stored value of KEY must stay. */
+static void skip(void *context, struct ary_bytes key)
+{
+	struct ary_conversion *conversion = context;
+	const struct ary_entry entry = {.seq = conversion->file->format == ary_folder_format()};
+	struct ary_index *skipped = conversion->files->skipped;
+	struct ary_entry old;
+	bool had;
+
+	if (conversion->checker == NULL || skipped == NULL)
+		return;
+	enum ary_status status = rename_key(conversion, &key, NULL);
+	if (status == ARY_OK && key.size <= ARY_INDEX_KEY_BYTES_MAX)
+		status = ary_index_put(skipped, key, &entry, &had, &old);
+	conversion->has_lost_skip = conversion->has_lost_skip || status == ARY_NO_MEMORY;
 }
 
 static bool is_reserved(const struct ary_change *set)
@@ -262,7 +285,7 @@ static enum ary_status put_set(struct ary_conversion *conversion, const struct a
 	if (status != ARY_OK)
 		return status;
 	if (is_reserved(&set)) {
-		omit(conversion, "internal keys of a store", set.key);
+		ary_reader_skip(&conversion->reader, "internal keys of a store", change->key);
 		return ARY_OK;
 	}
 	set.has_if_seq = conversion->files->config->import_if_absent;
@@ -340,6 +363,7 @@ struct ary_conversion *ary_conversion_open(struct ary_import_files *files,
 		.read = read_text,
 		.yield = yield,
 		.omit = omit,
+		.skip = skip,
 		.context = conversion,
 	};
 	return conversion;
@@ -352,6 +376,8 @@ static enum ary_status step(struct ary_conversion *conversion, struct ary_error 
 	enum ary_status status =
 		ary_reader_step(conversion->file->format, &conversion->reader, err);
 	conversion->unread = ary_buf_view(&conversion->lines);
+	if (status == ARY_OK && conversion->has_lost_skip)
+		status = ary_fail(err, ARY_NO_MEMORY, "no memory for so many skipped entries");
 	if (status != ARY_OK && conversion->where[0] == '\0' && conversion->is_open &&
 	    conversion->reader.line > 0)
 		set_line(conversion, conversion->reader.line);
@@ -373,6 +399,8 @@ static enum ary_status create_keys(struct ary_import_files *files, struct ary_er
 		files->keys = ary_index_create(&secret);
 		/* The keys need no order, so the bulk load never ends. */
 		ary_index_bulk_begin(files->keys, 0);
+		if (files->config->import_sync)
+			files->skipped = ary_index_create(&secret);
 	}
 	return status;
 }
@@ -401,6 +429,15 @@ enum ary_exit ary_conversion_check(struct ary_import_files *files, struct ary_im
 	return status == ARY_OK ? ARY_EXIT_OK : ARY_EXIT_STORE;
 }
 
+/* At the end of a later pass: fails unless the file had the keys of the first pass. */
+static enum ary_status check_keys(const struct ary_conversion *conversion, struct ary_error *err)
+{
+	if (conversion->keys_crc == conversion->file->keys_crc)
+		return ARY_OK;
+	return ary_fail(err, ARY_IO, "%s has changed during the import: import it again",
+			conversion->file->path);
+}
+
 enum ary_status ary_conversion_read(struct ary_conversion *conversion, struct ary_span out,
 				    size_t *got_out, struct ary_error *err)
 {
@@ -420,10 +457,25 @@ enum ary_status ary_conversion_read(struct ary_conversion *conversion, struct ar
 					      conversion->where);
 		}
 	}
-	if (*got_out == 0 && conversion->keys_crc != file->keys_crc)
-		return ary_fail(err, ARY_IO, "%s has changed during the import: import it again",
-				file->path);
-	return ARY_OK;
+	return *got_out == 0 ? check_keys(conversion, err) : ARY_OK;
+}
+
+enum ary_status ary_conversion_visit(struct ary_import_files *files, struct ary_import_file *file,
+				     ary_conversion_visitor visit, void *context,
+				     struct ary_error *err)
+{
+	struct ary_conversion *conversion = ary_conversion_open(files, file);
+	enum ary_status status = ARY_OK;
+
+	conversion->visit = visit;
+	conversion->visit_context = context;
+	while (status == ARY_OK && !conversion->reader.is_done)
+		status = step(conversion, err);
+	status = status == ARY_OK
+			 ? check_keys(conversion, err)
+			 : ary_error_wrap(err, status, "%s%s", file->path, conversion->where);
+	ary_conversion_close(conversion);
+	return status;
 }
 
 void ary_conversion_locate(struct ary_import_files *files, struct ary_import_file *file,

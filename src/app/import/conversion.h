@@ -28,6 +28,18 @@ ARY_MUST_CHECK enum ary_status ary_conversion_read(struct ary_conversion *conver
 						   struct ary_span out, size_t *got_out,
 						   struct ary_error *err);
 
+/* Borrows CHANGE, a Set or a Part. NUMBER is that of a Set, as `keys` of the files has it. */
+typedef enum ary_status (*ary_conversion_visitor)(void *context, const struct ary_change *change,
+						  uint64_t number, struct ary_error *err);
+
+/* A whole pass over FILE, after all FILES were checked. VISIT gets the changes instead of their
+ * lines. It also gets a large Set that a later Set replaces. Fails as ary_conversion_read, or as
+ * VISIT has. */
+ARY_MUST_CHECK enum ary_status ary_conversion_visit(struct ary_import_files *files,
+						    struct ary_import_file *file,
+						    ary_conversion_visitor visit, void *context,
+						    struct ary_error *err);
+
 /* How many bytes of the file were read. */
 uint64_t ary_conversion_offset(const struct ary_conversion *conversion);
 

@@ -130,6 +130,46 @@ enum ary_status ary_import_files_open(const struct ary_config *config, struct ar
 	return status;
 }
 
+bool ary_import_files_are_env(const struct ary_import_files *files)
+{
+	for (size_t i = 0; i < files->count; i++) {
+		if (files->all[i].format == NULL || files->all[i].format->is_variable == NULL)
+			return false;
+	}
+	return true;
+}
+
+static bool is_skipped(const struct ary_import_files *files, struct ary_bytes key)
+{
+	struct ary_entry entry;
+
+	if (files->skipped == NULL)
+		return false;
+	for (size_t size = strlen(files->config->import_prefix) + 1; size < key.size; size++) {
+		if (key.data[size] == '/' &&
+		    ary_index_get(files->skipped, (struct ary_bytes){key.data, size}, &entry) &&
+		    entry.seq == 1)
+			return true;
+	}
+	return ary_index_get(files->skipped, key, &entry);
+}
+
+bool ary_import_files_lack(const struct ary_import_files *files, struct ary_bytes key)
+{
+	const struct ary_bytes name = ary_bytes_skip(key, strlen(files->config->import_prefix));
+	struct ary_entry entry;
+
+	if (ary_index_get(files->keys, key, &entry) || is_skipped(files, key))
+		return false;
+	for (size_t i = 0; i < files->count; i++) {
+		const struct ary_format *format = files->all[i].format;
+
+		if (format->is_variable == NULL || format->is_variable(name))
+			return true;
+	}
+	return false;
+}
+
 enum ary_status ary_import_file_read_copy(struct ary_import_file *file, uint64_t offset,
 					  struct ary_span out, size_t *got_out,
 					  struct ary_error *err)
@@ -152,5 +192,6 @@ void ary_import_files_release(struct ary_import_files *files)
 	}
 	free(files->all);
 	ary_index_destroy(files->keys);
+	ary_index_destroy(files->skipped);
 	ary_omissions_release(&files->omissions);
 }

@@ -40,6 +40,9 @@ struct ary_import_files {
 	 * `location.offset` the line of that Set. */
 	struct ary_index *keys;
 	uint64_t sets;
+	/* From ary_conversion_check, with --sync: the keys of the entries that are left out. `seq`
+	 * is 1 if the entry may be a folder. */
+	struct ary_index *skipped;
 };
 
 /* Whether an option of CONFIG changes the imported keys, or makes their writes conditional. */
@@ -51,6 +54,13 @@ bool ary_import_files_are_rewritten(const struct ary_config *config);
 ARY_MUST_CHECK enum ary_status ary_import_files_open(const struct ary_config *config,
 						     struct ary_import_files *out,
 						     struct ary_error *err);
+
+/* Whether all FILES, whose formats are known, are .env files. */
+bool ary_import_files_are_env(const struct ary_import_files *files);
+
+/* Whether FILES, which were checked, lack KEY although one of them could have it. KEY begins with
+ * --prefix. False if its entry or its folder is in `skipped`. */
+bool ary_import_files_lack(const struct ary_import_files *files, struct ary_bytes key);
 
 /* As ary_input_read, at OFFSET in the copy of a pipe. */
 ARY_MUST_CHECK enum ary_status ary_import_file_read_copy(struct ary_import_file *file,

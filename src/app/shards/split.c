@@ -70,8 +70,8 @@ enum ary_status ary_split_clear(struct ary_split_spool *spool, struct ary_error 
 		return ARY_OK;
 	spool->has_condition = spool->has_change = spool->has_reset = false;
 	spool->seq = 0;
-	status = ary_temp_file_clear(&spool->lines, err);
-	return status == ARY_OK ? ary_temp_file_clear(&spool->numbers, err) : status;
+	status = ary_temp_file_truncate(&spool->lines, 0, err);
+	return status == ARY_OK ? ary_temp_file_truncate(&spool->numbers, 0, err) : status;
 }
 
 void ary_split_release(struct ary_split *split)
@@ -144,7 +144,7 @@ static enum ary_status pass_parts(struct ary_split *split, uint64_t upload,
 	ary_buf_release(&line);
 	split->part_count = kept;
 	return status == ARY_OK && kept == 0 && *count > 0
-		       ? ary_temp_file_clear(&split->waiting, err)
+		       ? ary_temp_file_truncate(&split->waiting, 0, err)
 		       : status;
 }
 
