@@ -337,7 +337,7 @@ static void fail_reads(void *context, const struct stub_request *request, struct
 	script_note(script, request);
 	script->status = strstr(script->target, "include=meta") != NULL
 				 ? "500 Internal Server Error"
-				 : "200 OK";
+				 : "204 No Content";
 	script_answer_alike(script, request, reply);
 }
 

@@ -3,7 +3,6 @@
 
 #include <inttypes.h>
 
-#include "app/client/local.h"
 #include "app/client/shard.h"
 #include "app/command.h"
 #include "app/options/console.h"
@@ -95,7 +94,6 @@ enum ary_exit ary_import_check(const struct ary_import_source *inputs,
 static enum ary_exit apply(const struct ary_import_source *inputs, struct ary_store *store,
 			   struct ary_importer_report *report)
 {
-	const struct ary_config *config = inputs->config;
 	struct ary_importer_options options = ary_import_options(inputs);
 	struct ary_import_source source = *inputs;
 	struct ary_error err = {.status = ARY_OK};
@@ -120,7 +118,6 @@ static enum ary_exit apply(const struct ary_import_source *inputs, struct ary_st
 	if (err.status != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s; %" PRIu64 " lines were applied", err.text,
 				    report->applied);
-	ary_local_compact_if_due(store, config);
 	return ARY_EXIT_OK;
 }
 

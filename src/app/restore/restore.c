@@ -82,6 +82,8 @@ static enum ary_exit replay(struct run *run)
 		return advise_if_full(run, &target, ARY_EXIT_STORE);
 	}
 	enum ary_exit code = ary_import_lines(&lines, run->store, report);
+	if (code == ARY_EXIT_OK && run->store != NULL)
+		ary_local_compact_if_due(run->store, run->config);
 	if (code == ARY_EXIT_OK && run->takeover != NULL)
 		code = ary_restore_takeover_commit(run->takeover);
 	if (code == ARY_EXIT_OK && ary_restore_flag_clear(flag, &target, &report->error) != ARY_OK)
