@@ -212,7 +212,7 @@ static const struct ary_command commands[] = {
 	{ .name = "export", .bit = ARY_FOR_EXPORT, .arguments = "", .run = ary_cmd_export,
 	  .group = ARY_GROUP_DATA,
 	  .usage = "[--prefix PREFIX] [--at WHEN]\n"
-		   "--format env|json [--prefix PREFIX] [--at WHEN]\n"
+		   "--format env|docker|json [--prefix PREFIX] [--at WHEN]\n"
 		   "--changes [--after N]\n",
 	  .help = "print keys and values as JSON lines, or as a .env file",
 	  .more = "Prints one line a key, in byte order: "
@@ -240,7 +240,8 @@ static const struct ary_command commands[] = {
 	    "standard input; give it a --format, unless it has change lines, which are applied "
 	    "as they arrive.\n"
 	    "An import is not atomic: if a write fails, the earlier ones stay. $NAME in a value "
-	    "is not expanded. Standard error names what is not imported.\n"
+	    "is expanded only with --format compose. Standard error names what is not "
+	    "imported.\n"
 	    "--sync also deletes the keys that the files lack, in one transaction if that fits.",
 	  .examples = "aryavarth import .env --prefix app/ --server 127.0.0.1:8080\n"
 		      "aryavarth import .env --prefix app/ --sync --dry-run\n"

@@ -35,6 +35,8 @@ static const struct ary_help_topic topics[] = {
 	    "$x\" or a carriage return.\n"
 	  "With env, so does a variable that a shell would evaluate, such as OPTIND, RANDOM or "
 	    "PS1.\n"
+	  "With docker, so does a value that has a newline, ends with a carriage return, or "
+	    "makes a line of 64 KiB.\n"
 	  "bash refuses to load its read-only variables, such as UID, from a file.\n" },
 	{ ARY_FOR_WATCH | ARY_FOR_EXPORT, "After a rollback",
 	  "A disk that was rolled back uses its lost revisions again. --after N cannot notice a "
@@ -64,7 +66,22 @@ static const struct ary_help_topic topics[] = {
 	    "stays, also in \\\".\n"
 	  "Where npm's dotenv would drop text or guess, the import fails. That is a line "
 	    "without NAME=, an open quote, text after the closing quote, or a # inside a bare "
-	    "word, as in PASSWORD=a#b.\n" },
+	    "word, as in PASSWORD=a#b.\n"
+	  "Standard error names each variable that Docker Compose reads differently.\n" },
+	{ ARY_FOR_IMPORT, "A .env file with --format compose",
+	  "$NAME and ${NAME} are the value from an earlier line of the same file. The "
+	    "environment is never read. An unset name fails the import. $$ is a dollar sign.\n"
+	  "${NAME:-TEXT} is TEXT if NAME is unset or empty. ${NAME:?} fails then. ${NAME:+TEXT} "
+	    "is empty then, and TEXT otherwise. Without the colon, an empty value counts as set. "
+	    "TEXT may have references.\n"
+	  "In single quotes, nothing is expanded, and the only escape is \\'.\n"
+	  "In double quotes, the escapes are \\\" \\\\ \\$ \\n \\r \\t \\a \\b \\f \\v, and \\0 "
+	    "with three octal digits. Backquotes are ordinary characters.\n"
+	  "In a bare value, a comment begins at a space and #, but only after some text. So "
+	    "'A= # note' has the value '# note'.\n"
+	  "A line with only a name is skipped, and named on standard error.\n"
+	  "Unlike Compose, the import fails at text after a closing quote, and at a name with "
+	    "other characters than ASCII letters, digits and _.-[]\n" },
 	{ ARY_FOR_IMPORT, "CSV",
 	  "The header shows the delimiter: a comma, semicolon or tab. For another one, begin "
 	    "the file with a line such as sep=|.\n"

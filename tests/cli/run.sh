@@ -73,6 +73,17 @@ expect 3 export --prefix quote/ --format env
 assert_stdout ''
 assert_stderr ': quote/B$'
 check "no message has the value" fails grep -q secret err
+sets docker/A " it's \\\"\$1\\\" #\\r " docker/B '' line/fits/A "$(printf %65533s '')" \
+	line/long/A "$(printf %65534s '')" return/A 'a\r' >docker-keys
+expect 0 import docker-keys
+expect 0 export --prefix docker/ --format docker
+assert_stdout "A= it's \"\$1\" #\r \nB=\n"
+expect 0 export --prefix line/fits/ --format docker
+for key in app/B line/long/A return/A; do
+	expect 3 export --prefix "${key%?}" --format docker
+	assert_stdout ''
+	assert_stderr "Docker.*: $key\$"
+done
 expect 0 run fits/ -- true
 expect 3 run long/ -- true
 assert_stderr '128 KiB.*: long/A'

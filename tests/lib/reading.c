@@ -42,6 +42,11 @@ static void keep_omission(void *context, const char *what, struct ary_bytes name
 		ary_fail(&reading->error, ARY_NO_MEMORY, "no memory for an omission");
 }
 
+static void keep_dialect(void *context, struct ary_bytes name)
+{
+	keep_omission(context, "dialect", name);
+}
+
 static bool terminate(struct ary_buf *buf)
 {
 	if (!ary_buf_append_nul(buf))
@@ -60,6 +65,7 @@ enum ary_status reading_run(struct reading *reading, const struct ary_format *fo
 		.read = read_chunk,
 		.yield = keep_change,
 		.omit = keep_omission,
+		.note_dialect = keep_dialect,
 		.context = reading,
 	};
 	struct ary_error err;

@@ -15,7 +15,7 @@ struct reading {
 	const char *value_name;
 	/* The results. After an OK, a NUL follows both buffers, so `data` is a C string. */
 	struct ary_buf lines;	/* the changes, as ary_change_encode writes them */
-	struct ary_buf omitted; /* a line "WHAT: NAME" for each omission */
+	struct ary_buf omitted; /* a line "WHAT: NAME" for each omission, or "dialect: NAME" */
 	struct ary_error error;
 	uint64_t line; /* the reader's last `line` */
 	/* Private. */

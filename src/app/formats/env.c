@@ -3,6 +3,7 @@
  * doubles and the entry is parsed again, so the work stays linear. */
 #include "app/formats/env.h"
 
+#include "app/formats/compose.h"
 #include "base/charclass.h"
 
 struct env_state {
@@ -11,7 +12,8 @@ struct env_state {
 	size_t tail_bytes;	 /* of `text`, after `window` */
 	uint64_t parsed_lines;
 	bool is_after_cr;
-	bool is_at_end; /* `window` has all the rest of the input */
+	uint8_t first_line_end; /* LF or CR; 0: none yet */
+	bool is_at_end;		/* `window` has all the rest of the input */
 };
 
 /* A variable, a comment or an empty line. */
@@ -227,6 +229,8 @@ static enum ary_status read_chunk(struct ary_reader *reader, struct ary_error *e
 	for (size_t i = 0; i < chunk.size; i++) {
 		uint8_t byte = chunk.data[i];
 
+		if (state->first_line_end == 0 && (byte == '\n' || byte == '\r'))
+			state->first_line_end = byte;
 		if (byte != '\n' || !state->is_after_cr)
 			state->text.data[state->text.size++] = byte == '\r' ? '\n' : byte;
 		state->is_after_cr = byte == '\r';
@@ -261,9 +265,9 @@ static enum ary_status grow_window(struct ary_reader *reader, struct ary_error *
 	return ARY_OK;
 }
 
-/* Takes ENTRY out of the window, and yields its variable. */
-static enum ary_status take_entry(struct ary_reader *reader, const struct entry *entry,
-				  struct ary_error *err)
+/* Yields the variable of ENTRY, whose whole lines are TEXT. */
+static enum ary_status yield_variable(struct ary_reader *reader, const struct entry *entry,
+				      struct ary_bytes text, struct ary_error *err)
 {
 	struct env_state *state = reader->state;
 	struct ary_change set = {
@@ -272,13 +276,34 @@ static enum ary_status take_entry(struct ary_reader *reader, const struct entry 
 		.value = entry->value,
 		.attributes = {.type = ary_bytes_of(ARY_READER_TEXT_TYPE)},
 	};
+	struct ary_buf in_compose = {.size = 0};
+	/* Compose keeps the CR of each CRLF inside quotes, which TEXT has lost. */
+	const bool has_lost_cr = state->first_line_end == '\r' &&
+				 memchr(set.value.data, '\n', set.value.size) != NULL;
+	const bool is_comparable = !has_lost_cr &&
+				   ary_compose_read_alone(text, set.key, &in_compose);
 
-	for (; state->window.data <= entry->end; state->window = ary_bytes_skip(state->window, 1))
-		state->parsed_lines += state->window.data[0] == '\n';
 	if (entry->has_escapes)
 		set.value.size = unescape(state->text.data + (set.value.data - state->text.data),
 					  set.value.size);
-	return set.key.size > 0 ? reader->yield(reader->context, &set, err) : ARY_OK;
+	if (!is_comparable || !ary_bytes_equal(set.value, ary_buf_view(&in_compose)))
+		reader->note_dialect(reader->context, set.key);
+	ary_buf_release(&in_compose);
+	return reader->yield(reader->context, &set, err);
+}
+
+/* Takes ENTRY out of the window, and yields its variable. */
+static enum ary_status take_entry(struct ary_reader *reader, const struct entry *entry,
+				  struct ary_error *err)
+{
+	struct env_state *state = reader->state;
+	const struct ary_bytes text = {state->window.data,
+				       (size_t)(entry->end - state->window.data) + 1};
+
+	for (size_t i = 0; i < text.size; i++)
+		state->parsed_lines += text.data[i] == '\n';
+	state->window = ary_bytes_skip(state->window, text.size);
+	return entry->name.size > 0 ? yield_variable(reader, entry, text, err) : ARY_OK;
 }
 
 static enum ary_status step(struct ary_reader *reader, struct ary_error *err)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Reads and writes .env files. A file that the reader accepts gives the variables that npm's dotenv
  * gives. Where dotenv would drop a line or guess, the reader fails. No error quotes the file, which
- * may hold secrets. */
+ * may hold secrets. The reader also names the variables that Docker Compose reads differently. */
 #ifndef ARY_APP_FORMATS_ENV_H
 #define ARY_APP_FORMATS_ENV_H
 
@@ -22,5 +22,9 @@ bool ary_env_is_shell_name(struct ary_bytes name);
  * name, and VALUE is UTF-8 without U+0000. INVALID if there is no such line. NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_env_write(struct ary_bytes name, struct ary_bytes value,
 					     struct ary_buf *out, struct ary_error *err);
+
+/* As ary_env_write, for `docker run --env-file`, which knows neither quotes nor escapes. */
+ARY_MUST_CHECK enum ary_status ary_env_write_docker(struct ary_bytes name, struct ary_bytes value,
+						    struct ary_buf *out, struct ary_error *err);
 
 #endif

@@ -5,6 +5,8 @@
 
 #include "base/charclass.h"
 
+enum { DOCKER_LINE_BYTES_MAX = 65535 }; /* without the newline */
+
 bool ary_env_is_shell_name(struct ary_bytes name)
 {
 	return name.size > 0 && !ary_byte_is_digit(name.data[0]) &&
@@ -60,6 +62,22 @@ enum ary_status ary_env_write(struct ary_bytes name, struct ary_bytes value, str
 	}
 	if (!ary_buf_append(out, name) || !ary_buf_printf(out, "=%s", quote) ||
 	    !ary_buf_append(out, value) || !ary_buf_printf(out, "%s%s\n", quote, comment))
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for a line");
+	return ARY_OK;
+}
+
+enum ary_status ary_env_write_docker(struct ary_bytes name, struct ary_bytes value,
+				     struct ary_buf *out, struct ary_error *err)
+{
+	if (value.size > 0 && memchr(value.data, '\n', value.size) != NULL)
+		return ary_fail(err, ARY_INVALID, "Docker's file cannot hold a newline");
+	if (value.size > 0 && value.data[value.size - 1] == '\r')
+		return ary_fail(err, ARY_INVALID, "Docker would drop the last carriage return");
+	if (name.size + 1 + value.size > DOCKER_LINE_BYTES_MAX)
+		return ary_fail(err, ARY_INVALID, "Docker reads no line of more than %d bytes",
+				DOCKER_LINE_BYTES_MAX);
+	if (!ary_buf_append(out, name) || !ary_buf_printf(out, "=") ||
+	    !ary_buf_append(out, value) || !ary_buf_printf(out, "\n"))
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for a line");
 	return ARY_OK;
 }

@@ -40,6 +40,8 @@ struct ary_reader {
 	void (*omit)(void *context, const char *what, struct ary_bytes name);
 	/* Optional. Reports, after `omit`, that the whole entry with KEY is left out. */
 	void (*skip)(void *context, struct ary_bytes key);
+	/* Reports a variable of a .env file that Docker Compose reads differently. Borrows NAME. */
+	void (*note_dialect)(void *context, struct ary_bytes name);
 	void *context;
 	/* Set by the format: */
 	uint64_t line; /* of the entry that is yielded, or of the error; from 1; 0: none */

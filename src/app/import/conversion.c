@@ -47,6 +47,7 @@ struct ary_conversion {
 	uint64_t value_bytes;
 	uint64_t sets; /* counted through all files */
 	uint32_t keys_crc;
+	bool has_dialect;	     /* the reader has called `note_dialect` */
 	struct ary_bytes large_sets; /* the rest of the file's; empty in the first pass */
 };
 
@@ -123,6 +124,15 @@ static void omit(void *context, const char *what, struct ary_bytes name)
 
 	if (conversion->checker != NULL)
 		ary_omissions_add(&conversion->files->omissions, what, name);
+}
+
+static void note_dialect(void *context, struct ary_bytes name)
+{
+	struct ary_conversion *conversion = context;
+
+	conversion->has_dialect = true;
+	if (conversion->checker != NULL)
+		ary_console_name("aryavarth: Docker Compose reads this variable differently", name);
 }
 
 static enum ary_status checker_error(struct ary_conversion *conversion, struct ary_error *err)
@@ -364,6 +374,7 @@ struct ary_conversion *ary_conversion_open(struct ary_import_files *files,
 		.yield = yield,
 		.omit = omit,
 		.skip = skip,
+		.note_dialect = note_dialect,
 		.context = conversion,
 	};
 	return conversion;
@@ -420,6 +431,10 @@ enum ary_exit ary_conversion_check(struct ary_import_files *files, struct ary_im
 		ary_console_progress("checking", ary_conversion_offset(conversion), file->size);
 	}
 	ary_console_clear_progress();
+	if (conversion->has_dialect)
+		ary_warn("%s is read as npm's dotenv reads it; --format compose replaces "
+			 "references and escapes as Docker Compose does",
+			 file->path);
 	if (status != ARY_OK)
 		ary_warn("%s%s: %s; nothing was applied", file->path, conversion->where, err.text);
 	file->size = ary_conversion_offset(conversion);

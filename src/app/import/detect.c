@@ -3,6 +3,7 @@
 
 #include "app/formats/change_lines.h"
 #include "app/formats/cloudflare.h"
+#include "app/formats/compose.h"
 #include "app/formats/consul.h"
 #include "app/formats/csv.h"
 #include "app/formats/env.h"
@@ -31,8 +32,8 @@ static uint8_t buffer[HEAD_BYTES];
 const struct ary_format *ary_detect_named(const char *name)
 {
 	static const struct ary_format *(*const formats[])(void) = {
-		ary_env_format,	 ary_csv_format,    ary_json_format,	   ary_folder_format,
-		ary_etcd_format, ary_consul_format, ary_cloudflare_format,
+		ary_env_format,	   ary_compose_format, ary_csv_format,	  ary_json_format,
+		ary_folder_format, ary_etcd_format,    ary_consul_format, ary_cloudflare_format,
 	};
 
 	for (size_t i = 0; i < sizeof(formats) / sizeof(formats[0]); i++) {

@@ -10,7 +10,7 @@
 #include "app/command.h"
 #include "app/import/import_files.h"
 
-#define ARY_DETECT_FORMAT_NAMES "env, csv, json, folder, etcd, consul or cloudflare"
+#define ARY_DETECT_FORMAT_NAMES "env, csv, json, folder, etcd, consul, cloudflare or compose"
 
 /* Returns the format with NAME, or NULL. */
 const struct ary_format *ary_detect_named(const char *name);

@@ -34,6 +34,8 @@ static enum ary_status append_member(struct ary_bytes name, struct ary_bytes val
 static const struct file_format formats[] = {
 	{"env", ary_env_is_shell_name, ary_env_write, "",
 	 "--format json takes any text, and export without --format any value"},
+	{"docker", ary_env_is_shell_name, ary_env_write_docker, "",
+	 "pass such a variable with 'aryavarth run PREFIX -- docker run -e NAME'"},
 	{"json", is_member_name, append_member, "\n}\n", "export without --format takes any value"},
 };
 
@@ -81,5 +83,5 @@ enum ary_exit ary_variables_export(const struct ary_config *config)
 		if (strcmp(config->export_format, formats[i].name) == 0)
 			return export_as(config, &formats[i]);
 	return ary_complain(ARY_EXIT_USAGE,
-			    "--format must be env or json; leave it out for JSON lines");
+			    "--format must be env, docker or json; leave it out for JSON lines");
 }

@@ -72,6 +72,20 @@ expect 2 import --format etcd --key id etcd
 expect 3 import <(cat variables)
 assert_stderr 'type --format with env, csv'
 
+# Only --format compose expands, and never from the environment. The format env names the variable.
+printf '%s\n' 'A=secret' "B=\${A}s" >app.env
+expect 0 import --dir expanded app.env
+equals "the named variables" "$(sed -n 's/.*reads this variable differently: //p' err)" B
+assert_stderr 'app.env is read as .*--format compose'
+check "no message has a value" fails grep -q secret err
+expect 0 import --dir expanded --format compose app.env
+check "compose is silent" [ ! -s err ]
+expect 0 get --dir expanded B
+assert_stdout secrets
+refused 'app.env, line 2, key B: .*--max-value-bytes' --format compose --max-value-bytes 6 app.env
+echo "C=\${A}" >other.env
+A=1 refused 'other.env, line 1: in C: .{A} is not set' --format compose app.env other.env
+
 # At most 100 names of a kind, unless the run is dry.
 seq -f '{"key":"%g/","flags":0,"value":""}' 101 | jq -s . >folders.json
 expect 0 import folders.json
