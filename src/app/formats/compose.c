@@ -130,7 +130,7 @@ static enum ary_status cut_entry(struct ary_bytes *text, struct entry *entry, st
 		return ARY_OK;
 	entry->name = cut_name(text);
 	entry->has_value = starts_with(*text, "=") || starts_with(*text, ":");
-	if (entry->has_value ? entry->name.size == 0 : !starts_with(*text, "\n"))
+	if (entry->name.size == 0 || (!entry->has_value && !starts_with(*text, "\n")))
 		return ary_fail(err, ARY_CORRUPT,
 				"the line is not NAME=VALUE, with only ASCII letters, digits and "
 				"_.-[] in NAME; put a value of several lines in quotes");

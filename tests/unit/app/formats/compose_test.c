@@ -138,6 +138,7 @@ TEST(errors_have_the_line_and_no_value)
 	expect_refused("A='it'secret", 1, "follows the closing quote");
 	expect_refused("my secret=1", 1, "not NAME=VALUE");
 	expect_refused("=secret", 1, "not NAME=VALUE");
+	expect_refused("export ", 1, "not NAME=VALUE");
 }
 
 TEST(a_name_alone_is_omitted_unless_it_has_a_value)
