@@ -100,7 +100,7 @@ static const struct ary_help_topic topics[] = {
 	  "For records inside an object, such as {\"users\":[...]}, extract them first with 'jq "
 	    ".users'. Before version 1.7, jq rounds integers of over 15 digits.\n"
 	  "An object that resembles a change or an HTTP error needs --format json. An example "
-	    "is an object with the members key and value.\n" },
+	    "is an object with only the members key and value.\n" },
 	{ ARY_FOR_IMPORT, "A folder",
 	  "Common extensions give the type. Other UTF-8 text is text/plain, and the rest is "
 	    "application/octet-stream. So is all text that is not UTF-8.\n"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Hints for error messages. People sometimes import a file that is not JSON Lines, and its first
- * bytes show its real format. Private to src/change.
+ * bytes show its real format.
  *
  * Threads: any. */
 #ifndef ARY_CHANGE_FORMAT_HINT_H

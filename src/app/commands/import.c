@@ -119,6 +119,14 @@ static enum ary_exit apply(const struct ary_import_source *inputs,
 	return code;
 }
 
+static bool has_change_lines(const struct ary_import_files *files)
+{
+	for (size_t i = 0; i < files->count; i++)
+		if (!files->all[i].is_foreign)
+			return true;
+	return false;
+}
+
 static enum ary_exit import_files(struct ary_import_files *files)
 {
 	struct ary_import_source inputs = {.config = files->config, .files = files};
@@ -133,10 +141,10 @@ static enum ary_exit import_files(struct ary_import_files *files)
 						  : apply(&inputs, &report);
 	ary_buf_release(&map_line);
 	if (code != ARY_EXIT_OK) {
-		if (report.line == 1 && !files->all[0].is_foreign &&
+		if (report.line > 0 && has_change_lines(files) &&
 		    (report.error.status == ARY_CORRUPT || report.error.status == ARY_INVALID))
-			ary_warn("if the input is not made of change lines, type --format "
-				 "with " ARY_DETECT_FORMAT_NAMES);
+			ary_warn("the input was read as change lines; for another "
+				 "format, " ARY_DETECT_HINT);
 		return code;
 	}
 	ary_omissions_print(&files->omissions);

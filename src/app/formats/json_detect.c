@@ -5,6 +5,7 @@
 
 #include <inttypes.h>
 
+#include "app/formats/change_lines.h"
 #include "app/formats/cloudflare.h"
 #include "app/formats/consul.h"
 #include "app/formats/etcd.h"
@@ -26,7 +27,10 @@ enum {
 	ERROR = 1 << 11,
 	ERROR_TEXT = 1 << 12,
 	ERROR_EXTRA = 1 << 13,
-	OTHER = 1 << 14,
+	WRAPPER = 1 << 14,   /* of {"Set":{...}} */
+	ATTRIBUTE = 1 << 15, /* a further field of a change, whose name other files have too */
+	CRC = 1 << 16,
+	OTHER = 1 << 17,
 };
 
 /* clang-format off */
@@ -37,8 +41,11 @@ static const struct {
 	unsigned trait;
 } known[] = {
 	{"key", "", KEY}, {"value", "", VALUE}, {"name", "", NAME}, {"cmd", "", CMD},
-	{"key_b64", "", OURS}, {"value_b64", "", OURS}, {"crc", "", OURS}, {"set", "", OURS},
-	{"rm", "", OURS},
+	{"key_b64", "", OURS}, {"value_b64", "", OURS}, {"crc", "", CRC},
+	{"set", "{", WRAPPER}, {"rm", "{", WRAPPER},
+	{"seq", "", ATTRIBUTE}, {"if_seq", "", ATTRIBUTE}, {"ttl", "", ATTRIBUTE},
+	{"expires", "", ATTRIBUTE}, {"encoding", "", ATTRIBUTE}, {"meta", "", ATTRIBUTE},
+	{"sha256", "", ATTRIBUTE},
 	{"flags", "0123456789", FLAGS}, {"namespace", "", CONSUL}, {"partition", "", CONSUL},
 	{"session", "", CONSUL}, {"lockindex", "", CONSUL}, {"createindex", "", CONSUL},
 	{"modifyindex", "", CONSUL},
@@ -109,7 +116,9 @@ static unsigned scan_records(struct ary_json_stream *stream)
 
 static bool resembles_change(unsigned traits)
 {
-	return (traits & OURS) != 0 || has_all(traits, CMD | KEY) || has_all(traits, CMD | VALUE);
+	return (traits & OURS) != 0 || has_all(traits, CMD | KEY) || has_all(traits, CMD | VALUE) ||
+	       ((traits & CRC) != 0 && (traits & (CMD | KEY | ATTRIBUTE)) != 0) ||
+	       fits(traits, WRAPPER, ATTRIBUTE);
 }
 
 static bool resembles_error(unsigned traits)
@@ -123,9 +132,11 @@ static enum ary_status detect_array(struct ary_json_stream *stream, const struct
 {
 	const unsigned traits = scan_records(stream);
 
-	if (traits == 0 || resembles_change(traits))
+	if (traits == 0)
 		return ARY_OK;
-	if (fits(traits, KEY | VALUE | FLAGS, CONSUL))
+	if (resembles_change(traits))
+		*out = ary_change_lines_format();
+	else if (fits(traits, KEY | VALUE | FLAGS, CONSUL))
 		*out = ary_consul_format();
 	else if (traits == (KEY | VALUE | WRANGLER) || traits == (NAME | WRANGLER))
 		*out = ary_cloudflare_format();
@@ -164,6 +175,8 @@ static struct object scan_object(struct ary_json_stream *stream)
 		if (trait == CMD && (ary_bytes_are_caseless(last, "\"set\"") ||
 				     ary_bytes_are_caseless(last, "\"rm\"")))
 			object.traits |= OURS;
+		if (trait == WRAPPER && (inner & (KEY | OURS)) != 0)
+			object.traits |= OURS;
 		if (trait == ETCD_OUTER && (inner & ETCD_INNER) != 0)
 			object.is_of_etcd = true;
 		object.inner |= inner == 0 && stream->error.status == ARY_OK ? OTHER : inner;
@@ -181,9 +194,18 @@ static enum ary_status detect_object(struct ary_json_stream *stream, const struc
 		*out = ary_etcd_format();
 	else if (ary_json_stream_take(stream, ARY_CLOUDFLARE_TRAILER))
 		*out = ary_cloudflare_format();
-	else if (resembles_change(object.traits) || has_all(object.traits, KEY | VALUE) ||
-		 resembles_error(object.traits))
-		*out = NULL;
+	else if (resembles_change(object.traits))
+		*out = ary_change_lines_format();
+	else if (resembles_error(object.traits))
+		return ary_fail(err, ARY_INVALID,
+				"the file resembles the error response of a failed download; if it "
+				"has your data, add --format json");
+	else if (has_all(object.traits, KEY | VALUE) &&
+		 ((object.traits & OTHER) == 0 || following == '{'))
+		return ary_fail(err, ARY_INVALID,
+				"an object with \"key\" and \"value\" but no \"cmd\" fits several "
+				"formats; add --key key --value value to store it as one key, or "
+				"--format json to store each member");
 	else if (fits(object.inner, VALUE, WRANGLER))
 		return ary_fail(
 			err, ARY_INVALID,

@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "app/formats/folder.h"
+#include "app/import/detect.h"
 #include "app/import/import_text.h"
 #include "app/options/console.h"
 #include "base/alloc.h"
@@ -416,6 +417,24 @@ static enum ary_status create_keys(struct ary_import_files *files, struct ary_er
 	return status;
 }
 
+/* Ends the first pass. ERR is NULL if the file is valid. */
+static void print_verdict(const struct ary_conversion *conversion, const struct ary_error *err)
+{
+	const struct ary_import_file *file = conversion->file;
+	const bool is_detected = file->is_foreign && conversion->is_open &&
+				 !conversion->files->config->is_set[ARY_OPTION_import_format];
+
+	if (err != NULL)
+		ary_warn("%s%s: %s; nothing was applied", file->path, conversion->where, err->text);
+	if (err != NULL && is_detected)
+		ary_warn("%s was read as %s; for another format, " ARY_DETECT_HINT, file->path,
+			 file->format->name);
+	else if (conversion->has_dialect)
+		ary_warn("%s was read as npm's dotenv reads it; --format compose replaces "
+			 "references and escapes as Docker Compose does",
+			 file->path);
+}
+
 enum ary_exit ary_conversion_check(struct ary_import_files *files, struct ary_import_file *file,
 				   const struct ary_importer_options *options)
 {
@@ -431,12 +450,7 @@ enum ary_exit ary_conversion_check(struct ary_import_files *files, struct ary_im
 		ary_console_progress("checking", ary_conversion_offset(conversion), file->size);
 	}
 	ary_console_clear_progress();
-	if (conversion->has_dialect)
-		ary_warn("%s is read as npm's dotenv reads it; --format compose replaces "
-			 "references and escapes as Docker Compose does",
-			 file->path);
-	if (status != ARY_OK)
-		ary_warn("%s%s: %s; nothing was applied", file->path, conversion->where, err.text);
+	print_verdict(conversion, status == ARY_OK ? NULL : &err);
 	file->size = ary_conversion_offset(conversion);
 	file->keys_crc = conversion->keys_crc;
 	files->sets = conversion->sets;

@@ -14,6 +14,7 @@
 #include "app/import/import_text.h"
 #include "app/options/console.h"
 #include "base/charclass.h"
+#include "change/format_hint.h"
 #include "env/env.h"
 #include "log/filename.h"
 
@@ -23,6 +24,7 @@ static const char *const csv_suffixes[] = {"csv", "tsv", NULL};
 static const char *const env_suffixes[] = {"env", NULL};
 static const char *const json_suffixes[] = {"json", NULL};
 static const char *const lines_suffixes[] = {"jsonl", "ndjson", NULL};
+static const char *const yaml_suffixes[] = {"yaml", "yml", NULL};
 /* These have NAME=VALUE too, but their own rules for quotes and escapes. */
 static const char *const unlike_env_suffixes[] = {"properties", "ini", "toml",	"tfvars", "conf",
 						  "cfg",	"sh",  "envrc", NULL};
@@ -120,11 +122,34 @@ static enum ary_status detect_json(struct ary_import_file *file, struct ary_byte
 	return status;
 }
 
+/* Whether NAME may be a backup or a segment. */
+static bool is_store_file(const char *name)
+{
+	uint64_t segment;
+
+	return has_suffix(name, lines_suffixes) ||
+	       ary_filename_parse(name, &segment) == ARY_FILENAME_SEGMENT;
+}
+
+/* Returns what the file PATH of no known format seems to be, and what to do, or NULL. */
+static const char *guess(const char *path, struct ary_bytes head)
+{
+	if (has_suffix(path, yaml_suffixes))
+		return "YAML; convert it to JSON first";
+	if (has_suffix(path, unlike_env_suffixes))
+		return "a file with its own rules for quotes; if all lines are plain NAME=VALUE, "
+		       "add --format env";
+	return head.data[0] == '[' ? NULL : ary_format_hint(ary_bytes_cut(head, '\n', &head));
+}
+
+/* UNSUPPORTED: FILE has no known format, and ERR says what it seems to be. */
 static enum ary_status detect_text(const struct ary_import_files *files,
 				   struct ary_import_file *file, struct ary_error *err)
 {
 	const bool has_names = files->key_name != NULL || files->value_name != NULL;
 	const bool is_named_table = has_suffix(file->path, csv_suffixes);
+	const char *slash = strrchr(file->path, '/');
+	const char *name = slash != NULL ? slash + 1 : file->path;
 
 	if (!has_names && begins_with_change(file))
 		return ARY_OK;
@@ -132,8 +157,12 @@ static enum ary_status detect_text(const struct ary_import_files *files,
 
 	const struct ary_bytes head = read_head(file);
 	const struct ary_bytes start = ary_bytes_skip_space(head);
-	if (!is_named_table && start.size > 0 && memchr("{[/", start.data[0], 3) != NULL)
-		return detect_json(file, head, has_names, err);
+	if (!is_named_table && start.size > 0 && memchr("{[/", start.data[0], 3) != NULL) {
+		enum ary_status status = detect_json(file, head, has_names, err);
+
+		if (status != ARY_OK || file->format != NULL)
+			return status;
+	}
 	if (!is_named_table && (has_suffix(file->path, json_suffixes) ||
 				(has_names && has_suffix(file->path, lines_suffixes))))
 		file->format = ary_json_format();
@@ -141,19 +170,25 @@ static enum ary_status detect_text(const struct ary_import_files *files,
 		file->format = ary_env_format();
 	else if (is_named_table || has_names || ary_csv_is_table(head, NULL, NULL))
 		file->format = ary_csv_format();
-	else if (!has_suffix(file->path, unlike_env_suffixes))
-		file->format = ary_env_detect(head) ? ary_env_format() : NULL;
-	return ARY_OK;
+	else if (!has_suffix(file->path, unlike_env_suffixes) &&
+		 (ary_env_detect(head) ||
+		  ary_bytes_start_with(ary_bytes_of(name), ary_bytes_of(".env"))))
+		file->format = ary_env_format();
+	/* The check of change lines reports an unreadable file, and a damaged backup or segment. */
+	if (file->format != NULL || start.size == 0 || is_store_file(name))
+		return ARY_OK;
+
+	const char *hint = guess(file->path, start);
+	return ary_fail(err, ARY_UNSUPPORTED, "not a known format%s%s",
+			hint != NULL ? ", but " : "", hint != NULL ? hint : "");
 }
 
 /* Notes whether NAME may be a backup or a segment. */
 static bool note_store_file(void *context, const char *name)
 {
 	bool *has_store_files = context;
-	uint64_t segment;
 
-	*has_store_files = has_suffix(name, lines_suffixes) ||
-			   ary_filename_parse(name, &segment) == ARY_FILENAME_SEGMENT;
+	*has_store_files = is_store_file(name);
 	return !*has_store_files;
 }
 
@@ -186,12 +221,21 @@ static enum ary_status detect(const struct ary_import_files *files, struct ary_i
 
 enum ary_exit ary_detect_format(const struct ary_import_files *files, struct ary_import_file *file)
 {
+	enum ary_status status = ARY_OK;
 	struct ary_error err;
 
 	file->format = ary_detect_named(files->config->import_format);
-	if (file->format == NULL && !file->is_stream && detect(files, file, &err) != ARY_OK)
+	if (file->format == NULL && !file->is_stream)
+		status = detect(files, file, &err);
+	if (status == ARY_UNSUPPORTED) {
+		ary_warn("%s, line 1: %s; nothing was applied", file->path, err.text);
+		return ary_complain(ARY_EXIT_STORE, "to name the format, " ARY_DETECT_HINT);
+	}
+	if (status != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s: %s; nothing was applied", file->path,
 				    err.text);
+	if (file->format == ary_change_lines_format())
+		file->format = NULL;
 	file->is_foreign = file->format != NULL;
 	if ((files->key_name != NULL || files->value_name != NULL) &&
 	    file->format != ary_csv_format() && file->format != ary_json_format())

@@ -72,11 +72,34 @@ expect 2 import --format etcd --key id etcd
 expect 3 import <(cat variables)
 assert_stderr 'type --format with env, csv'
 
+# An ordinary file gets no error about change lines, and an error names the detected format.
+# unknown NAME TEXT PATTERN
+unknown() {
+	printf %b "$2" >"$1"
+	refused "$1, line 1: not a known format$3" "$1"
+	check "$1 is not taken for change lines" fails grep -q 'not JSON\|change lines' err
+}
+unknown config.yaml 'hosts: [a, b]\n' ', but YAML'
+unknown .envrc 'export A=1\n' '.*--format env'
+unknown app.ini '[db]\nport=1\n' '.*--format env'
+unknown numbers '[1, 2]\n' ';'
+unknown paths '/usr/bin\n' ';'
+echo '# A=1' >.env_agent
+expect 0 import --dry-run .env_agent
+assert_stdout ''
+printf 'A=1\nB\n' >broken
+refused 'broken was read as env; .*--format' broken
+refused 'twice.csv was read as csv' twice.csv
+refused 'line 1: not JSON' notes.jsonl
+assert_stderr 'read as change lines'
+expect 3 import --dir piped <(jq . consul)
+assert_stderr 'read as change lines; .*--format with .*consul'
+
 # Only --format compose expands, and never from the environment. The format env names the variable.
 printf '%s\n' 'A=secret' "B=\${A}s" >app.env
 expect 0 import --dir expanded app.env
 equals "the named variables" "$(sed -n 's/.*reads this variable differently: //p' err)" B
-assert_stderr 'app.env is read as .*--format compose'
+assert_stderr 'app.env was read as .*--format compose'
 check "no message has a value" fails grep -q secret err
 expect 0 import --dir expanded --format compose app.env
 check "compose is silent" [ ! -s err ]

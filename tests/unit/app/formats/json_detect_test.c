@@ -68,21 +68,38 @@ TEST(detection_reports_a_syntax_error_but_not_a_truncated_sample)
 	expect_hint("[{`id`:tr", "--key FIELD");
 }
 
-TEST(misspelled_change_record_is_not_detected_as_any_import_format)
+TEST(one_telling_name_does_not_make_an_object_a_change)
 {
-	EXPECT("none", "{`CMD`:`Put`,`key`:`a`}");
-	EXPECT("none", "{`cmd`:`Rm`,`kye`:`a`}");
-	EXPECT("none", "{`key`:`a`,`value`:`b`}");
-	EXPECT("none", "{`Set`:{`k`:`a`}}");
-	EXPECT("none", "{`seq`:1,`crc`:`0`}");
-	EXPECT("none", "[{`cmd`:`Put`,`key`:`a`,`value`:`b`,`base64`:true}]");
+	EXPECT("json", "{`de`:`German`,`rm`:`Romansh`}");
+	EXPECT("json", "{`set`:`Set`}");
+	EXPECT("json", "{`set`:{`title`:`Set`},`cancel`:`Cancel`}");
+	EXPECT("json", "{`CRC`:512.3,`EUR`:0.9}");
+	EXPECT("json", "{`key`:`Key`,`value`:`Value`,`cancel`:`Cancel`}");
+	expect_hint("[{`id`:1,`set`:`a`,`crc`:2}]", "--key FIELD");
+}
+
+TEST(misspelled_change_record_is_left_to_the_parser_of_change_lines)
+{
+	EXPECT("changes", "{`CMD`:`Put`,`key`:`a`}");
+	EXPECT("changes", "{`cmd`:`Rm`,`kye`:`a`}");
+	EXPECT("changes", "{`Set`:{`k`:`a`}}");
+	EXPECT("changes", "{`Rm`:{`key`:`a`},`note`:1}");
+	EXPECT("changes", "{`seq`:1,`crc`:`0`}");
+	EXPECT("changes", "[{`cmd`:`Put`,`key`:`a`,`value`:`b`,`base64`:true}]");
+}
+
+TEST(change_without_its_command_is_refused_with_a_hint)
+{
+	expect_hint("{`key`:`a`,`value`:`b`,`ttl`:1,`type`:`c`}", "--key key --value value");
+	expect_hint("{`key`:`a`,`value`:`b`,`note`:1}\n{", "--key key --value value");
 }
 
 TEST(error_response_or_non_json_text_is_not_detected_as_any_import_format)
 {
-	EXPECT("none", "{`type`:`/problems/x`,`title`:`Unauthorized`,`status`:401,`id`:`1`}");
-	EXPECT("none", "{`error`:`denied`,`code`:7,`message`:`denied`}");
-	EXPECT("none", "{`detail`:`Not Found`}");
+	expect_hint("{`type`:`/problems/x`,`title`:`Unauthorized`,`status`:401,`id`:`1`}",
+		    "error response");
+	expect_hint("{`error`:`denied`,`code`:7,`message`:`denied`}", "error response");
+	expect_hint("{`detail`:`Not Found`}", "error response");
 	EXPECT("none", "[section]\na=1");
 	EXPECT("none", "/a,b");
 	EXPECT("none", "");
