@@ -8,6 +8,8 @@
 
 enum { SHOWN_NAME_BYTES = 60 };
 
+#define NAME_SIGNS ".-[]"
+
 struct compose_state {
 	struct ary_buf text;   /* the whole file, and one more newline */
 	struct ary_bytes rest; /* of `text`, not parsed yet */
@@ -78,7 +80,7 @@ static struct ary_bytes cut_name(struct ary_bytes *text)
 
 	if (starts_with(rest, "export") && memchr(" \t\f\r", rest.data[keyword], 4) != NULL)
 		rest = skip_space(ary_bytes_skip(rest, keyword), LATIN_1);
-	const struct ary_bytes name = {rest.data, ary_env_word_span(rest, ".-[]")};
+	const struct ary_bytes name = {rest.data, ary_env_word_span(rest, NAME_SIGNS)};
 	*text = skip_space(ary_bytes_skip(rest, name.size), LATIN_1);
 	return name;
 }
@@ -285,7 +287,7 @@ static enum ary_status step(struct ary_reader *reader, struct ary_error *err)
 	if (entry.has_value)
 		return yield_variable(reader, &entry, err);
 	if (entry.name.size > 0 && !ary_scope_has(&state->scope, entry.name))
-		reader->omit(reader->context, "variables without a value", entry.name);
+		ary_reader_skip(reader, "variables without a value", entry.name);
 	return ARY_OK;
 }
 
@@ -297,12 +299,18 @@ static void release(void *context)
 	ary_scope_release(&state->scope);
 }
 
+static bool is_variable(struct ary_bytes name)
+{
+	return name.size > 0 && ary_env_word_span(name, NAME_SIGNS) == name.size;
+}
+
 const struct ary_format *ary_compose_format(void)
 {
 	static const struct ary_format format = {
 		.name = "compose",
 		.state_bytes = sizeof(struct compose_state),
 		.allows_repeats = true,
+		.is_variable = is_variable,
 		.step = step,
 		.release = release,
 	};

@@ -99,6 +99,14 @@ syncs 3 2 1 app/ app.env local.env
 input=local.env both 0 import --sync --prefix app/ --format env -
 assert_stdout 'sets 0\nremoves 3\nunchanged 1\n'
 
+# A file of Compose is a .env file too. A name without a value keeps its key.
+plant shop/prod/DEBUG shop/user:1 'shop/hosts[0]' shop/PASSED
+printf '%s\n' A=1 "B=\${A}" PASSED >compose.env
+both 0 import --format compose --prefix shop/ compose.env
+assert_stderr ': shop/hosts.0.$'
+syncs 0 1 2 shop/ --format compose compose.env
+has_keys shop/ A B PASSED prod/DEBUG user:1
+
 # ---- Attributes ----
 
 text='"type":"text/plain; charset=utf-8"'
