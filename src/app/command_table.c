@@ -349,12 +349,14 @@ static const struct ary_command commands[] = {
 	    "read whole.\n"
 	    "Whoever can write to a PREFIX controls COMMAND, for example through PATH.",
 	  .examples = "aryavarth run app/ -- printenv PORT\n"
-		      "aryavarth run --server 127.0.0.1:8080 app/ prod/ -- node server.js\n",
+		      "aryavarth run --server 127.0.0.1:8080 app/ prod/ -- node server.js\n"
+		      "aryavarth run --flatten app/ --optional local/ -- printenv PORT\n",
 	  .if_missing = "Give a prefix and the command: aryavarth run PREFIX -- COMMAND",
 	  .on_ok = "COMMAND has succeeded; if it has failed, run exits with the status of "
 	    "COMMAND, with 126 if it cannot be executed, and with 127 if it is not found",
-	  .on_miss = "a PREFIX has no variables",
-	  .on_failure = "a PREFIX cannot be read whole, or a value cannot be a variable" },
+	  .on_miss = "a PREFIX without --optional has no variables",
+	  .on_failure = "a PREFIX cannot be read whole, a value cannot be a variable, or two keys "
+	    "get one name" },
 	{ .name = "lock", .bit = ARY_FOR_LOCK, .arguments = "KEY -- COMMAND...",
 	  .run = ary_cmd_lock, .arguments_min = 2, .arguments_max = SIZE_MAX,
 	  .group = ARY_GROUP_PROGRAMS,

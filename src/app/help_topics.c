@@ -17,6 +17,10 @@ static const struct ary_help_topic topics[] = {
 	  "A variable's name has ASCII letters, digits and _, and does not begin with a digit. "
 	    "Other keys are skipped, and named on standard error. --format json takes any name "
 	    "in UTF-8.\n" },
+	{ ARY_FOR_RUN, "Flattened names",
+	  "With --flatten, a name must begin with an ASCII letter or _. It may then also have "
+	    "digits, slashes, dots and dashes.\n"
+	  "Keys of different prefixes may get the same name. The later prefix wins.\n" },
 	{ ARY_FOR_RUN | ARY_FOR_EXPORT,
 	  "Cases in which no variable is passed on, with exit status 3",
 	  "The server is unreachable or has no quorum, or its response breaks off.\n"

@@ -30,6 +30,8 @@ refused() {
 	sets app/B 'two\nlines' app/A 1 app/EMPTY '' app/a/b 3 prod/A 2 path/PATH /nowhere \
 		quote/A 1 quote/B "it's \$secret" nul/A 'a\u0000' \
 		fits/A "$(printf %131069s '')" long/A "$(printf %131070s '')"
+	sets tree/db/host a tree/db.pool/max-size b tree/port c tree/1/a 1 tree/a=b 1 \
+		dots/db.host d twins/DB_HOST 1 twins/X 2 twins/db/host 3
 	echo '{"cmd":"Set","key":"gzip/A","value":"x","encoding":"gzip"}'
 	echo '{"cmd":"Set","key":"latin/A","value_b64":"6Q=="}'
 } >keys
@@ -50,9 +52,35 @@ assert_stdout "A=1\nB='two\nlines'\nEMPTY=\n"
 both 0 export --prefix app/ --format json
 equals 'the object' "$(jq -c . out)" '{"A":"1","B":"two\nlines","EMPTY":"","a/b":"3"}'
 
+both 0 run --optional none/ app/ --optional prod/ --optional=other/ -- printenv A
+assert_stdout '2\n'
+both 0 run --optional prod/ app/ -- printenv A
+assert_stdout '1\n'
+both 0 run --optional none/ -- printenv A
+assert_stdout '0\n'
+both 1 run --optional other/ none/ -- true
+
+both 0 run --flatten tree/ -- printenv DB_HOST DB_POOL_MAX_SIZE PORT
+assert_stdout 'a\nb\nc\n'
+assert_stderr 'skipped.*: tree/1/a$'
+assert_stderr 'skipped.*: tree/a=b$'
+both 0 run --flatten tree/ dots/ -- printenv DB_HOST
+assert_stdout 'd\n'
+both 3 run --flatten twins/ -- echo started
+assert_stdout ''
+assert_stderr 'twins/DB_HOST and twins/db/host both become DB_HOST'
+both 0 rm twins/DB_HOST
+both 0 run --flatten twins/ -- printenv DB_HOST
+assert_stdout '3\n'
+both 3 run --flatten nul/ -- true
+assert_stderr 'NUL byte: nul/A'
+
 export ARYAVARTH_SERVER=$server_url
 expect 1 run app -- true
 assert_stderr 'final /'
+expect 1 run --flatten app -- true
+assert_stderr 'final /'
+expect 2 run --optional app/ printenv A
 expect 2 run app/ true
 expect 2 run app/ prod/ --
 expect 2 export --format yaml
@@ -151,5 +179,6 @@ ARYAVARTH_SERVER=$server_url
 expect 0 run --token-file app.token prod/ -- sh -c 'echo "$A ${ARYAVARTH_TOKEN-none}"'
 assert_stdout '2 none\n'
 refused p 'token may not read' --token-file app.token
+expect 3 run --token-file app.token prod/ --optional none/ -- true
 stop_server TERM
 finish

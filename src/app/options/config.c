@@ -166,6 +166,11 @@ static enum ary_status read_option(struct parser *parser, const char *word, stru
 	if (parser->given[at] && at == ARY_OPTION_history_except)
 		return ary_fail(err, ARY_INVALID, "give %s once, with commas between the prefixes",
 				flag);
+	/* The order of run's prefixes matters, so this one joins the arguments. */
+	if (at == ARY_OPTION_optional) {
+		parser->config->is_optional[parser->config->argument_count] = true;
+		parser->config->arguments[parser->config->argument_count++] = value;
+	}
 	parser->config->is_repeated[at] = parser->given[at];
 	parser->given[at] = true;
 	return assign(&options[at], flag, value, parser->config, err);
@@ -358,6 +363,7 @@ enum ary_status ary_config_load(uint64_t command, int count, char *const *words,
 	enum ary_status status;
 
 	config.arguments = ary_alloc(((size_t)count + 1) * sizeof(*config.arguments));
+	config.is_optional = ary_alloc(((size_t)count + 1) * sizeof(*config.is_optional));
 	status = read_words(&parser, err);
 	if (status == ARY_OK && !config.help)
 		status = read_prefix_argument(&parser, err);
@@ -387,5 +393,7 @@ void ary_config_release(struct ary_config *config)
 	config->token = NULL;
 	free(config->arguments);
 	config->arguments = NULL;
+	free(config->is_optional);
+	config->is_optional = NULL;
 	config->argument_count = 0;
 }

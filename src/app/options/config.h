@@ -143,6 +143,7 @@ struct ary_config {
 	char *token;
 	const char **arguments; /* the words that are not options; the array is owned, the
 				   * words are borrowed */
+	bool *is_optional;	/* for each argument: it is the value of an --optional; owned */
 	size_t argument_count;
 	size_t arguments_before_dashes; /* how many arguments precede `--`; 0 without that word */
 };

@@ -14,6 +14,14 @@
 /* Linux's MAX_ARG_STRLEN with pages of 4 KiB. It counts NAME=VALUE and a NUL. */
 enum { VARIABLE_BYTES_MAX = 128 * 1024 };
 
+/* Whether flattening makes NAME the name of a shell variable. NAME may not begin with a separator:
+ * the prefix `app`, without its slash, would give _PORT. */
+static bool is_nested_name(struct ary_bytes name)
+{
+	return name.size > 0 && ary_env_is_shell_name((struct ary_bytes){name.data, 1}) &&
+	       ary_env_word_span(name, "/.-") == name.size;
+}
+
 /* An unusable value is not skipped, because an older value of that name would take its place. */
 static enum ary_exit check_values(const struct ary_variables *variables)
 {
@@ -55,7 +63,11 @@ static enum ary_exit execute(const struct ary_variables *variables, const char *
 
 enum ary_exit ary_cmd_run(const struct ary_config *config)
 {
-	struct ary_variables variables = {.config = config, .is_name = ary_env_is_shell_name};
+	struct ary_variables variables = {
+		.config = config,
+		.is_name = config->flatten ? is_nested_name : ary_env_is_shell_name,
+		.is_optional = config->is_optional,
+	};
 	size_t prefixes = config->arguments_before_dashes;
 
 	if (prefixes == 0 || prefixes == config->argument_count)

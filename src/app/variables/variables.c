@@ -3,6 +3,7 @@
  * first within a prefix and then among the prefixes. */
 #include "app/variables/variables.h"
 
+#include <ctype.h>
 #include <stdio.h>
 
 #include "app/client/history_lines.h"
@@ -62,18 +63,22 @@ static enum ary_status add_item(struct ary_variables *variables, struct ary_vari
 				"the keys and values take more than %d MiB; give a longer prefix, "
 				"or use export without --format",
 				HELD_BYTES_MAX >> 20);
-	uint8_t *text = reserve_item(variables) ? ary_try_alloc(size + 2) : NULL;
+	/* Flattening rewrites the name, and messages need the key as it is. */
+	size_t equals_at = item.key.size + (variables->config->flatten ? item.name.size : 0);
+	uint8_t *text = reserve_item(variables) ? ary_try_alloc(equals_at + item.value.size + 2)
+						: NULL;
 	if (text == NULL)
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for the variables");
 	memcpy(text, item.key.data, item.key.size);
-	text[item.key.size] = '=';
+	memcpy(text + equals_at - item.name.size, item.name.data, item.name.size);
+	text[equals_at] = '=';
 	if (item.value.size > 0)
-		memcpy(text + item.key.size + 1, item.value.data, item.value.size);
-	text[size + 1] = '\0';
+		memcpy(text + equals_at + 1, item.value.data, item.value.size);
+	text[equals_at + 1 + item.value.size] = '\0';
 	item.text = (char *)text;
 	item.key.data = text;
-	item.name.data = text + item.key.size - item.name.size;
-	item.value.data = text + item.key.size + 1;
+	item.name.data = text + equals_at - item.name.size;
+	item.value.data = text + equals_at + 1;
 	item.order = variables->changes++;
 	variables->items[variables->count++] = item;
 	variables->held_bytes += sizeof(item) + size;
@@ -187,6 +192,29 @@ static void keep_latest(struct ary_variables *variables, size_t first, uint64_t 
 	variables->count = kept;
 }
 
+/* Flattens the names from index FIRST on; there is at least one. Refuses two keys with one name. */
+static enum ary_exit flatten(struct ary_variables *variables, size_t first)
+{
+	struct ary_variable *items = variables->items;
+	enum ary_exit code = ARY_EXIT_OK;
+
+	for (size_t i = first; i < variables->count; i++)
+		for (char *at = items[i].text + items[i].key.size; *at != '='; at++)
+			*at = isalnum((unsigned char)*at) ? (char)toupper((unsigned char)*at) : '_';
+	qsort(items + first, variables->count - first, sizeof(*items), compare_items);
+	for (size_t i = first + 1; i < variables->count; i++) {
+		const struct ary_variable *a = &items[i - 1], *b = &items[i];
+
+		if (ary_bytes_equal(a->name, b->name))
+			code = ary_complain(
+				ARY_EXIT_STORE,
+				"the keys %.*s and %.*s both become %.*s; delete or rename one",
+				(int)a->key.size, a->text, (int)b->key.size, b->text,
+				(int)a->name.size, (const char *)a->name.data);
+	}
+	return code;
+}
+
 static enum ary_exit read_feed(struct loader *loader)
 {
 	const struct ary_config *config = loader->variables->config;
@@ -198,7 +226,8 @@ static enum ary_exit read_feed(struct loader *loader)
 	return ary_change_stream_read(config, &query, handle_line, loader, NULL);
 }
 
-static enum ary_exit load_prefix(struct ary_variables *variables, const char *prefix)
+static enum ary_exit load_prefix(struct ary_variables *variables, const char *prefix,
+				 bool is_optional)
 {
 	struct loader loader = {.variables = variables,
 				.prefix = prefix,
@@ -218,6 +247,8 @@ static enum ary_exit load_prefix(struct ary_variables *variables, const char *pr
 			prefix);
 	keep_latest(variables, loader.first, loader.mark.time_ms);
 	if (variables->count > loader.first)
+		return variables->config->flatten ? flatten(variables, loader.first) : ARY_EXIT_OK;
+	if (is_optional)
 		return ARY_EXIT_OK;
 	bool lacks_slash = *prefix != '\0' && prefix[strlen(prefix) - 1] != '/';
 	return ary_complain(ARY_EXIT_MISS, "the prefix '%s' has no variables%s", prefix,
@@ -230,7 +261,8 @@ enum ary_exit ary_variables_load(struct ary_variables *variables, const char *co
 	enum ary_exit code = ARY_EXIT_OK;
 
 	for (size_t i = 0; i < count && code == ARY_EXIT_OK; i++)
-		code = load_prefix(variables, prefixes[i]);
+		code = load_prefix(variables, prefixes[i],
+				   variables->is_optional != NULL && variables->is_optional[i]);
 	if (code == ARY_EXIT_OK)
 		keep_latest(variables, 0, 0);
 	return ary_inner_server_stop(code);

@@ -13,9 +13,9 @@
 #include "base/bytes.h"
 
 struct ary_variable {
-	char *text; /* KEY=VALUE and a NUL; owned. The three views borrow from it. */
+	char *text; /* ends in NAME=VALUE and a NUL; owned. The three views borrow from it. */
 	struct ary_bytes key;
-	struct ary_bytes name; /* `key` without its prefix */
+	struct ary_bytes name; /* `key` without its prefix, and flattened if --flatten says so */
 	struct ary_bytes value;
 	const char *defect; /* why `value` is left out; NULL: it is whole, and has no NUL */
 	/* Private. */
@@ -24,11 +24,12 @@ struct ary_variable {
 	bool is_removed;
 };
 
-/* The caller sets the first two fields, and zeroes the others. */
+/* The caller sets the first three fields, and zeroes the others. */
 struct ary_variables {
 	const struct ary_config *config;
 	bool (*is_name)(struct ary_bytes name); /* other keys are skipped, with a warning */
-	struct ary_variable *items;		/* sorted by name, without repeats */
+	const bool *is_optional;    /* for each prefix: it may be empty; NULL: none may */
+	struct ary_variable *items; /* sorted by name, without repeats */
 	size_t count;
 	/* Private. */
 	size_t capacity;
@@ -37,8 +38,8 @@ struct ary_variables {
 };
 
 /* Reads the COUNT PREFIXES from the server or directory of `config`. A later prefix wins. Fails if
- * a feed is incomplete, and with ARY_EXIT_MISS if a prefix has no variable. Release VARIABLES
- * whatever the result. */
+ * a feed is incomplete, or if two keys of a prefix are flattened to one name. Fails with
+ * ARY_EXIT_MISS if a required prefix has no variable. Release VARIABLES whatever the result. */
 enum ary_exit ary_variables_load(struct ary_variables *variables, const char *const *prefixes,
 				 size_t count);
 
