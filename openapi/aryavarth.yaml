@@ -8830,6 +8830,11 @@ components:
               description: |
                 Only with `room`. How often the node has had to copy data again, because of a compaction at another
                 node. This rises for as long as the writes during one copy exceed that node's spare disk.
+            stopped_by:
+              type: [string, 'null']
+              description: |
+                Only with `room`. `disk` or `memory` if a new node waits because that is too small for the store.
+                Otherwise `null`.
     Stats:
       type: object
       required:

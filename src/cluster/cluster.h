@@ -105,6 +105,8 @@ enum {
 	"the writes during one copy must fit the spare disk of the sender and of the leader; " \
 	"enlarge it, or write less"
 
+#define ARY_COPY_TOO_LARGE_HINT "give the node more room, or delete keys; it then copies the store"
+
 /* How much of a store a node has copied. All zero: unknown. */
 struct ary_copy_progress {
 	uint64_t bytes;
@@ -112,6 +114,7 @@ struct ary_copy_progress {
 	/* How often the node has had to copy data again, because compaction had replaced segments
 	 * of the copy, or dropped the writes that followed it. */
 	uint64_t outdated;
+	enum ary_room_stop stop; /* what a new node has too little of; the copy waits */
 };
 
 /* How much more a member can hold, by its last report. */

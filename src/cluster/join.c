@@ -504,10 +504,11 @@ static enum ary_status copy_store(struct ary_cluster *cluster, size_t from, stru
 			return ARY_OK;
 		}
 		/* Retry if there is no leader yet or the network broke. A full disk, or a locked or
-		 * changed directory, needs an operator. */
-		if (!is_reported)
+		 * changed directory, needs an operator. TOO_LARGE has been logged. */
+		if (!is_reported && err->status != ARY_TOO_LARGE) {
 			ary_diag_failure(ARY_DIAG_WARN, "copy_failed", err);
-		is_reported = true;
+			is_reported = true;
+		}
 		if (err->status == ARY_LOCKED || err->status == ARY_NO_SPACE ||
 		    err->status == ARY_INVALID)
 			return err->status;

@@ -173,6 +173,7 @@ static bool handle_whole_frame(struct ary_cluster *cluster, size_t from, enum ar
 	case ARY_FRAME_FILE:
 	case ARY_FRAME_COPY_DONE:
 	case ARY_FRAME_COPY_WAIT:
+	case ARY_FRAME_COPY_REFUSED:
 	case ARY_FRAME_COPY_PLAN:
 	case ARY_FRAME_COPY_HELD:
 	case ARY_FRAME_COPY_CONFIRMED:

@@ -101,9 +101,8 @@ struct ary_room_report ary_room_report_of(struct ary_cluster *cluster, uint64_t 
 }
 
 /* The receiver replays the whole copy. So it holds the deleted keys too, until their tombstones. */
-bool ary_room_needs_compaction(struct ary_cluster *cluster, struct ary_store *store, uint64_t id)
+bool ary_room_needs_compaction(struct ary_store *store, const struct ary_room *receiver)
 {
-	const struct ary_room_report receiver = ary_room_report_of(cluster, id);
 	struct ary_stats stats;
 
 	ary_store_stats(store, &stats);
@@ -113,8 +112,8 @@ bool ary_room_needs_compaction(struct ary_cluster *cluster, struct ary_store *st
 		.keys_bytes = stats.memory_keys_bytes +
 			      ary_min_u64(stats.stale_bytes, ary_capacity_tombstone_bytes(store)),
 	};
-	return receiver.id != 0 && dead_bytes > DEAD_BYTES_MIN &&
-	       ary_room_policy_fit_copy(&receiver.room, &copy) != ARY_ROOM_NO_STOP;
+	return dead_bytes > DEAD_BYTES_MIN &&
+	       ary_room_policy_fit_copy(receiver, &copy) != ARY_ROOM_NO_STOP;
 }
 
 /* ---- The voters ---- */

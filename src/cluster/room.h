@@ -51,9 +51,9 @@ bool ary_room_handle_report(struct ary_cluster *cluster, size_t from, struct ary
  * any. */
 struct ary_room_report ary_room_report_of(struct ary_cluster *cluster, uint64_t id);
 
-/* Whether STORE, as it is, is too large to be copied by the node ID, and has stale data that a
- * compaction could drop. Threads: any. */
-bool ary_room_needs_compaction(struct ary_cluster *cluster, struct ary_store *store, uint64_t id);
+/* Whether STORE, as it is, is too large to be copied by a node with the room RECEIVER, and has
+ * stale data that a compaction could drop. Threads: any. */
+bool ary_room_needs_compaction(struct ary_store *store, const struct ary_room *receiver);
 
 /* These are the callbacks `quorum_room` and `explain_refusal` of struct ary_replicator. */
 struct ary_quorum_room ary_room_of_quorum(void *context);

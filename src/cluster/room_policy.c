@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "cluster/room_policy.h"
 
+#include "base/memory/budgets.h"
 #include "base/number.h"
 #include "cluster/timeouts.h"
 
@@ -22,6 +23,20 @@ struct ary_room ary_room_policy_assume(bool is_full)
 		.value_bytes = UINT64_MAX,
 		.entry_bytes = UINT64_MAX,
 		.keys_bytes_max = UINT64_MAX,
+	};
+}
+
+/* The keys of an older store may exceed the sender's bounds. If the sender runs, so does an equal
+ * node. */
+struct ary_room ary_room_policy_of_new_node(uint64_t disk_bytes, uint64_t memory_bytes,
+					    uint64_t sender_bytes)
+{
+	bool is_as_large = sender_bytes != 0 && memory_bytes >= sender_bytes;
+
+	return (struct ary_room){
+		.capacity_bytes = disk_bytes,
+		.keys_bytes_fatal = is_as_large ? UINT64_MAX
+						: ary_budgets_fatal_bytes(memory_bytes),
 	};
 }
 

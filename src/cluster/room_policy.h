@@ -6,7 +6,8 @@
  * - A voter is *unfit* to lead if a quorum of the others has a higher level. Each transfer for that
  *   reason raises the leader's level, so transfers cannot loop.
  * - A follower of the minority takes entries beyond its reserve and its bound, until it must stop.
- *   It copies the store only if that gets it out of the stop. */
+ *   It copies the store only if that gets it out of the stop.
+ * - A new node copies the store only if the data fits. It waits until then. */
 #ifndef ARY_CLUSTER_ROOM_POLICY_H
 #define ARY_CLUSTER_ROOM_POLICY_H
 
@@ -25,6 +26,11 @@ struct ary_voter_rooms {
 
 /* Returns the room that stands for a node of an older version, which reports only IS_FULL. */
 struct ary_room ary_room_policy_assume(bool is_full);
+
+/* Returns the room of a new node, which has no store to measure. MEMORY_BYTES is its memory limit,
+ * and SENDER_BYTES that of the node that sends it the store; 0: no limit. */
+struct ary_room ary_room_policy_of_new_node(uint64_t disk_bytes, uint64_t memory_bytes,
+					    uint64_t sender_bytes);
 
 /* Returns the level of ROOM for writes as large as NEED, and at least for short ones. */
 enum ary_room_level ary_room_policy_level(const struct ary_room *room, struct ary_room_need need);

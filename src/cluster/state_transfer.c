@@ -9,16 +9,21 @@
  *   to another member only after its sender has failed for 5 seconds.
  * - `compact --full` at the leader does not wait, so the receiver may need a second copy.
  * - If writes need the disk space of a segment that a merge has replaced, its copy fails.
+ * - A new node states its disk and memory in its request. If the data does not fit, the sender
+ *   refuses, and the node asks again. Version 0.5.0 neither states nor reads those numbers.
  * - The receiver closes its store first, so it never holds two indexes. */
 #include <inttypes.h>
 #include <stdlib.h>
 
 #include "base/alloc.h"
 #include "base/diag.h"
+#include "base/memory/activity.h"
+#include "base/memory/memory.h"
 #include "base/number.h"
 #include "cluster/cluster_private.h"
 #include "cluster/repair/copy_stream.h"
 #include "cluster/repair/install_copy.h"
+#include "cluster/room_policy.h"
 #include "cluster/timeouts.h"
 #include "log/filename.h"
 #include "store/archive/retention.h"
@@ -52,6 +57,7 @@ struct copy_request {
 	uint64_t id; /* the peer's id; 0: its version knows neither COPY_WAIT nor COPY_PLAN */
 	uint64_t source_id;	  /* the node of whose store the peer has a part; 0: none */
 	struct ary_bytes dialled; /* the address that the peer has dialled; empty: not sent */
+	struct ary_room room;	  /* of a new node; a `capacity_bytes` of 0: not sent */
 };
 
 struct sender {
@@ -60,6 +66,7 @@ struct sender {
 	struct copy_request request;
 	struct ary_copy_stream stream;
 	uint64_t verified_bytes;
+	bool is_refused; /* for lack of room, which the receiver logs */
 };
 
 /* Tells the receiver that its copy is being prepared. Fails if the link has been closed. */
@@ -119,7 +126,33 @@ static bool should_compact(const struct sender *sender)
 
 static bool is_too_large(const struct sender *sender)
 {
-	return ary_room_needs_compaction(sender->cluster, sender->store, sender->request.id);
+	if (sender->request.room.capacity_bytes != 0)
+		return ary_room_needs_compaction(sender->store, &sender->request.room);
+	const struct ary_room_report report =
+		ary_room_report_of(sender->cluster, sender->request.id);
+
+	return report.id != 0 && ary_room_needs_compaction(sender->store, &report.room);
+}
+
+/* Tells a new node if the store does not fit its room, and fails with TOO_LARGE then. Stale data
+ * counts only if the store IS_COMPACTED. */
+static enum ary_status check_room(struct sender *sender, bool is_compacted)
+{
+	struct ary_stats stats;
+
+	ary_store_stats(sender->store, &stats);
+	const struct ary_room data = {.live_bytes = is_compacted ? stats.log_bytes
+								 : stats.live_bytes,
+				      .keys_bytes = stats.memory_keys_bytes};
+	enum ary_room_stop stop = ary_room_policy_fit_copy(&sender->request.room, &data);
+	if (sender->request.room.capacity_bytes == 0 || stop == ARY_ROOM_NO_STOP)
+		return ARY_OK;
+	enum ary_status status =
+		ary_copy_stream_send_frame(&sender->stream, ARY_FRAME_COPY_REFUSED, stop,
+					   stop == ARY_ROOM_STOP_DISK ? data.live_bytes
+								      : data.keys_bytes);
+	sender->is_refused = status == ARY_OK;
+	return sender->is_refused ? ARY_TOO_LARGE : status;
 }
 
 /* Drops the stale values that were spared for the receiver, or for the member that it replaces. If
@@ -154,10 +187,14 @@ static enum ary_status send_store(struct sender *sender)
 	uint64_t coming;
 	enum ary_status status = keep_alive(sender);
 
+	if (status == ARY_OK)
+		status = check_room(sender, false);
 	if (status == ARY_OK && (should_compact(sender) || is_too_large(sender)))
 		status = compact(sender, false);
 	if (status == ARY_OK && is_too_large(sender))
 		status = compact(sender, true);
+	if (status == ARY_OK)
+		status = check_room(sender, true);
 	if (status == ARY_OK && request->has_data)
 		status = verify_segments(sender);
 	if (status == ARY_OK && request->kept_from > 0)
@@ -192,6 +229,9 @@ static struct copy_request read_request(struct ary_bytes body)
 	request.id = ary_wire_number(&wire);
 	request.source_id = ary_wire_number(&wire);
 	request.dialled = ary_wire_text(&wire);
+	uint64_t disk_bytes = ary_wire_number(&wire);
+	request.room = ary_room_policy_of_new_node(disk_bytes, ary_wire_number(&wire),
+						   ary_memory_kernel_limit());
 	return request;
 }
 
@@ -227,7 +267,7 @@ void ary_cluster_serve_copy(void *context, struct ary_link *link, struct ary_byt
 				? ary_visibility_seq(store) + 1 >= request.kept_from
 				: !request.was_member ||
 					  (view.is_leader && view.term >= request.term);
-	if (may_send && send_store(&sender) != ARY_OK)
+	if (may_send && send_store(&sender) != ARY_OK && !sender.is_refused)
 		ary_diag_failure(ARY_DIAG_WARN, "copy_broke_off", &err);
 	ary_cluster_leave(cluster);
 }
@@ -242,6 +282,7 @@ struct copy {
 	struct ary_file *lock_file;
 	uint64_t held_bytes; /* what the last attempt got from this sender; 0 once compared */
 	uint64_t report_due_ms;
+	uint64_t disk_bytes; /* what a new node's disk can hold; 0: not measured */
 	struct ary_error *err;
 };
 
@@ -306,9 +347,11 @@ static void report_progress(void *context)
 		ary_cluster_note_outdated_copy(copy->cluster);
 		copy->held_bytes = 0;
 	}
-	const struct ary_copy_progress progress = {stream->kept_bytes + stream->received_bytes,
-						   stream->total_bytes,
-						   *copy->cluster->options.outdated_copies};
+	const struct ary_copy_progress progress = {
+		.bytes = stream->kept_bytes + stream->received_bytes,
+		.total_bytes = stream->total_bytes,
+		.outdated = *copy->cluster->options.outdated_copies,
+	};
 	uint64_t now_ms = ary_monotonic_ms(copy->cluster->options.env);
 
 	if (now_ms < copy->report_due_ms && progress.bytes != progress.total_bytes)
@@ -333,6 +376,29 @@ static enum ary_status await_sender(struct copy *copy, struct ary_copy_frame *ou
 	return status;
 }
 
+/* Handles FRAME, a COPY_REFUSED. Logs each new reason once. Returns TOO_LARGE. */
+static enum ary_status note_refusal(struct copy *copy, const struct ary_copy_frame *frame)
+{
+	struct ary_cluster *cluster = copy->cluster;
+	bool is_disk = frame->first != ARY_ROOM_STOP_MEMORY;
+	enum ary_room_stop stop = is_disk ? ARY_ROOM_STOP_DISK : ARY_ROOM_STOP_MEMORY;
+
+	ary_mutex_lock(&cluster->lock);
+	struct ary_copy_progress progress = cluster->copied;
+	ary_mutex_unlock(&cluster->lock);
+	if (progress.stop != stop)
+		ary_diag(ARY_DIAG_ERROR, "copy_too_large",
+			 "full=%s data_bytes=%" PRIu64 " limit_bytes=%" PRIu64
+			 " hint=\"" ARY_COPY_TOO_LARGE_HINT "\"",
+			 is_disk ? "disk" : "memory", frame->second,
+			 is_disk ? copy->disk_bytes : ary_memory_kernel_limit());
+	progress.stop = stop;
+	ary_cluster_broadcast_copy_progress(cluster, progress);
+	/* The monitor of an idle server sleeps, and would miss a raised memory limit. */
+	ary_activity_note();
+	return ary_fail(copy->err, ARY_TOO_LARGE, "the store does not fit this node");
+}
+
 /* Waits until the peer begins to send its store, and only then removes this node's old segments.
  * Sets *NEXT to the first frame of the transfer. */
 static enum ary_status begin_copy(struct copy *copy, struct ary_copy_frame *next)
@@ -351,6 +417,8 @@ static enum ary_status begin_copy(struct copy *copy, struct ary_copy_frame *next
 	}
 	if (status != ARY_OK)
 		return status;
+	if (next->kind == ARY_FRAME_COPY_REFUSED)
+		return note_refusal(copy, next);
 	if (next->kind != ARY_FRAME_COPY_PLAN && next->kind != ARY_FRAME_FILE)
 		return ary_fail(copy->err, ARY_CORRUPT, "the other node sends no files");
 	/* Remove this node's archive files. The copied segments do not refer to them, and may need
@@ -406,9 +474,12 @@ static enum ary_status send_request(struct copy *copy, size_t to, bool wants_lea
 		cluster->has_data,	    wants_leader,	cluster->node.id,
 		cluster->node.source_id};
 	struct ary_buf frame = {0};
-	bool is_built = ary_wire_put_numbers(&frame, ARY_FRAME_COPY, numbers,
-					     sizeof(numbers) / sizeof(*numbers)) &&
-			ary_wire_put_text(&frame, ary_bytes_of(ary_peers_name(cluster->peers, to)));
+	bool is_built =
+		ary_wire_put_numbers(&frame, ARY_FRAME_COPY, numbers,
+				     sizeof(numbers) / sizeof(*numbers)) &&
+		ary_wire_put_text(&frame, ary_bytes_of(ary_peers_name(cluster->peers, to))) &&
+		ary_wire_put_number(&frame, copy->disk_bytes) &&
+		ary_wire_put_number(&frame, ary_memory_kernel_limit());
 
 	if (is_built)
 		ary_frame_end(&frame, 0);
@@ -453,6 +524,22 @@ static enum ary_status check_unused(struct copy *copy)
 		       : ARY_OK;
 }
 
+/* Sets `disk_bytes` if this node is new. A member has asked ary_room_wants_copy, or replaces a
+ * store that it has held. The segments of an interrupted copy count as room. */
+static void measure_disk(struct copy *copy)
+{
+	const struct ary_node *node = &copy->cluster->node;
+	struct ary_inventory inventory;
+	uint64_t free_bytes, total_bytes;
+
+	if (node->cluster != 0 || node->has_own_log ||
+	    ary_dir_space(copy->stream.logs, &free_bytes, &total_bytes, NULL) != ARY_OK ||
+	    ary_inventory_load_unchecked(copy->stream.logs, &inventory, NULL) != ARY_OK)
+		return;
+	copy->disk_bytes = ary_max_u64(free_bytes + inventory.bytes, 1);
+	ary_inventory_release(&inventory);
+}
+
 enum ary_status ary_cluster_copy_from(struct ary_cluster *cluster, size_t from, bool wants_leader,
 				      bool *has_advanced_out, struct ary_error *err)
 {
@@ -481,8 +568,10 @@ enum ary_status ary_cluster_copy_from(struct ary_cluster *cluster, size_t from, 
 	status = ary_cluster_open_logs(cluster, &stream->logs, &copy.lock_file, err);
 	if (status == ARY_OK)
 		status = check_unused(&copy);
-	if (status == ARY_OK)
+	if (status == ARY_OK) {
+		measure_disk(&copy);
 		status = send_request(&copy, from, wants_leader);
+	}
 	if (status == ARY_OK)
 		status = receive_segments(&copy);
 	set_copy_link(cluster, NULL);

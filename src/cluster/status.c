@@ -288,9 +288,10 @@ static bool has_lost_data_locked(const struct ary_cluster *cluster, size_t peer)
 void ary_cluster_broadcast_copy_progress(struct ary_cluster *cluster,
 					 struct ary_copy_progress progress)
 {
-	const uint64_t numbers[] = {progress.bytes, progress.total_bytes, progress.outdated};
+	const uint64_t numbers[] = {progress.bytes, progress.total_bytes, progress.outdated,
+				    progress.stop};
 	struct ary_buf frame = {0};
-	bool fits = ary_wire_put_numbers(&frame, ARY_FRAME_COPY_PROGRESS, numbers, 3);
+	bool fits = ary_wire_put_numbers(&frame, ARY_FRAME_COPY_PROGRESS, numbers, 4);
 
 	ary_mutex_lock(&cluster->lock);
 	cluster->copied = progress;
@@ -312,8 +313,10 @@ bool ary_cluster_handle_copy_progress(struct ary_cluster *cluster, size_t from,
 	progress.total_bytes = ary_wire_number(&wire);
 	if (wire.is_bad)
 		return false;
-	/* Version 0.5.0 does not send this number, which then reads as 0. */
+	/* Version 0.5.0 does not send these numbers, which then read as 0. */
 	progress.outdated = ary_wire_number(&wire);
+	uint64_t stop = ary_wire_number(&wire);
+	progress.stop = stop < ARY_ROOM_STOPS ? (enum ary_room_stop)stop : ARY_ROOM_STOP_DISK;
 	ary_mutex_lock(&cluster->lock);
 	cluster->by_peer[from].hello.copied = progress;
 	ary_mutex_unlock(&cluster->lock);
@@ -331,7 +334,8 @@ static void add_copy_locked(const struct ary_cluster *cluster, size_t peer,
 	bool has_reported = hello->copied.bytes > 0 || hello->copied.total_bytes > 0;
 
 	if (is_self)
-		out->is_copying = cluster->node.is_copying;
+		out->is_copying = cluster->node.is_copying ||
+				  cluster->copied.stop != ARY_ROOM_NO_STOP;
 	else if (hello->is_known && hello->id == cluster->view.ids[peer])
 		out->is_copying = (hello->cluster == 0 || (has_reported && hello->known_as == 0)) &&
 				  ary_peers_has_incoming(cluster->peers, peer);
@@ -369,8 +373,9 @@ static bool is_awaited_locked(const struct ary_cluster *cluster, size_t peer, ui
 	add_copy_locked(cluster, peer, &member);
 	bool has_stopped = reply->is_full ||
 			   cluster->by_peer[peer].report.room.stop != ARY_ROOM_NO_STOP;
-	return member.is_copying || (reply->heard_ms != 0 && !has_stopped &&
-				     now_ms < reply->heard_ms + ARY_AWAITED_SILENCE_MS_MAX);
+	return (member.is_copying && member.copied.stop == ARY_ROOM_NO_STOP) ||
+	       (reply->heard_ms != 0 && !has_stopped &&
+		now_ms < reply->heard_ms + ARY_AWAITED_SILENCE_MS_MAX);
 }
 
 void ary_cluster_update_awaited_seq(struct ary_cluster *cluster, uint64_t now_ms)

@@ -60,21 +60,28 @@ const char *ary_report_role(const struct ary_cluster_state *state, size_t peer,
 	return state->members[peer].is_voter || state->is_forming ? "follower" : "joining";
 }
 
+static const char *const STOP_NAMES[ARY_ROOM_STOPS] = {
+	[ARY_ROOM_STOP_DISK] = "disk",
+	[ARY_ROOM_STOP_MEMORY] = "memory",
+};
+
+static json_t *describe_stop(enum ary_room_stop stop)
+{
+	return stop != ARY_ROOM_NO_STOP ? json_string(STOP_NAMES[stop]) : json_null();
+}
+
 static json_t *describe_copy(struct ary_copy_progress progress, unsigned details)
 {
 	json_t *root = json_object();
 
 	ary_json_number(&root, "bytes", progress.bytes);
 	ary_json_number(&root, "total_bytes", progress.total_bytes);
-	if ((details & ARY_REPORT_ROOM) != 0)
+	if ((details & ARY_REPORT_ROOM) != 0) {
 		ary_json_number(&root, "outdated", progress.outdated);
+		ary_json_set(&root, "stopped_by", describe_stop(progress.stop));
+	}
 	return root;
 }
-
-static const char *const STOP_NAMES[ARY_ROOM_STOPS] = {
-	[ARY_ROOM_STOP_DISK] = "disk",
-	[ARY_ROOM_STOP_MEMORY] = "memory",
-};
 
 static json_t *describe_room(const struct ary_member_room *room)
 {
@@ -87,9 +94,7 @@ static json_t *describe_room(const struct ary_member_room *room)
 		ary_json_set(&root, "memory_bytes", json_null());
 	else
 		ary_json_number(&root, "memory_bytes", room->memory_bytes);
-	ary_json_set(&root, "stopped_by",
-		     room->stop != ARY_ROOM_NO_STOP ? json_string(STOP_NAMES[room->stop])
-						    : json_null());
+	ary_json_set(&root, "stopped_by", describe_stop(room->stop));
 	return root;
 }
 
@@ -237,6 +242,15 @@ static enum ary_status check_has_joined(const struct ary_cluster_state *state,
 enum ary_status ary_admin_cluster_check(const struct ary_cluster_state *state, bool has_store,
 					bool is_for_reads, struct ary_error *err)
 {
+	enum ary_room_stop stop = state->self < state->count
+					  ? state->members[state->self].copied.stop
+					  : ARY_ROOM_NO_STOP;
+
+	if (stop != ARY_ROOM_NO_STOP)
+		return ary_fail(
+			err, ARY_BUSY,
+			"this node's %s is too small for the store; " ARY_COPY_TOO_LARGE_HINT,
+			STOP_NAMES[stop]);
 	if (state->is_forming)
 		return fail_with_missing(state,
 					 "this node waits for all nodes of a new cluster, or for "
@@ -288,22 +302,27 @@ static const char *role_of(const json_t *object)
 	return role != NULL ? role : "";
 }
 
+static enum ary_room_stop read_stop(const json_t *object)
+{
+	const char *name = json_string_value(json_object_get(object, "stopped_by"));
+
+	for (enum ary_room_stop i = ARY_ROOM_STOP_DISK; name != NULL && i < ARY_ROOM_STOPS; i++) {
+		if (strcmp(name, STOP_NAMES[i]) == 0)
+			return i;
+	}
+	return ARY_ROOM_NO_STOP;
+}
+
 static struct ary_member_room read_room(const json_t *object)
 {
-	const char *stop = json_string_value(json_object_get(object, "stopped_by"));
-	struct ary_member_room room = {
+	return (struct ary_member_room){
 		.is_known = json_is_object(object),
 		.disk_bytes = number_of(object, "disk_bytes"),
 		.memory_bytes = json_is_integer(json_object_get(object, "memory_bytes"))
 					? number_of(object, "memory_bytes")
 					: UINT64_MAX,
+		.stop = read_stop(object),
 	};
-
-	for (enum ary_room_stop i = ARY_ROOM_STOP_DISK; stop != NULL && i < ARY_ROOM_STOPS; i++) {
-		if (strcmp(stop, STOP_NAMES[i]) == 0)
-			room.stop = i;
-	}
-	return room;
 }
 
 /* Fills MEMBER from OBJECT. Returns false if the address is missing or too long. */
@@ -324,7 +343,7 @@ static bool read_member(const json_t *object, struct ary_cluster_member *member)
 		.is_lagging = json_is_true(json_object_get(object, "lagging")),
 		.is_copying = json_is_object(copying),
 		.copied = {number_of(copying, "bytes"), number_of(copying, "total_bytes"),
-			   number_of(copying, "outdated")},
+			   number_of(copying, "outdated"), read_stop(copying)},
 		.room = read_room(json_object_get(object, "room")),
 	};
 	const char *version = json_string_value(json_object_get(object, "version"));

@@ -172,7 +172,11 @@ static void report_copy(const struct ary_cluster_member *member)
 {
 	const struct ary_copy_progress *copied = &member->copied;
 
-	if (copied->total_bytes > 0)
+	if (copied->stop != ARY_ROOM_NO_STOP)
+		ary_warn("%s cannot join: its %s is too small for the "
+			 "store; " ARY_COPY_TOO_LARGE_HINT,
+			 member->address, copied->stop == ARY_ROOM_STOP_DISK ? "disk" : "memory");
+	else if (copied->total_bytes > 0)
 		ary_warn("%s is still joining: it has copied %" PRIu64 " of %" PRIu64
 			 " bytes (%" PRIu64 " %%)",
 			 member->address, copied->bytes, copied->total_bytes,

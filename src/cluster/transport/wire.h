@@ -47,6 +47,7 @@ enum ary_frame_kind {
 	ARY_FRAME_COPY_PROGRESS, /* to all peers: how much of a store the sender has copied */
 	ARY_FRAME_CONTROL_HELLO, /* as HELLO, for a control channel */
 	ARY_FRAME_ROOM,		 /* the sender's room on disk and in memory (cluster/room.h) */
+	ARY_FRAME_COPY_REFUSED,	 /* to a new node: what it has too little of, and the data's size */
 };
 
 /* The two connections from a node to a peer; see peers.h. */

@@ -4,6 +4,7 @@
 /* Tier: tsan */
 #include "cluster/room_policy.h"
 
+#include "base/memory/budgets.h"
 #include "cluster/timeouts.h"
 #include "lib/test.h"
 
@@ -158,4 +159,21 @@ TEST(follower_waits_longer_before_a_copy_if_another_program_has_filled_its_disk)
 	own.free_bytes = MIB;
 	assert_false(ary_room_policy_prefers_copy(&own, &leader, ARY_COPY_STOPPED_MS - 1));
 	assert_true(ary_room_policy_prefers_copy(&own, &leader, ARY_COPY_STOPPED_MS));
+}
+
+TEST(new_node_copies_data_that_fits_or_that_a_sender_of_its_size_holds)
+{
+	struct ary_room own = ary_room_policy_of_new_node(10 * MIB, 64 * MIB, 65 * MIB);
+	struct ary_room data = {.live_bytes = 9 * MIB,
+				.keys_bytes = ary_budgets_fatal_bytes(64 * MIB)};
+
+	assert_int_equal(ary_room_policy_fit_copy(&own, &data), ARY_ROOM_NO_STOP);
+	data.keys_bytes++;
+	assert_int_equal(ary_room_policy_fit_copy(&own, &data), ARY_ROOM_STOP_MEMORY);
+	own = ary_room_policy_of_new_node(10 * MIB, 64 * MIB, 0);
+	assert_int_equal(ary_room_policy_fit_copy(&own, &data), ARY_ROOM_STOP_MEMORY);
+	own = ary_room_policy_of_new_node(10 * MIB, 64 * MIB, 64 * MIB);
+	assert_int_equal(ary_room_policy_fit_copy(&own, &data), ARY_ROOM_NO_STOP);
+	data.live_bytes++;
+	assert_int_equal(ary_room_policy_fit_copy(&own, &data), ARY_ROOM_STOP_DISK);
 }
