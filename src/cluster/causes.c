@@ -72,7 +72,7 @@ void ary_cluster_explain_unavailable(struct ary_cluster *cluster, struct ary_err
 		ary_cluster_name_full(&state, err);
 	} else if (state.leader != state.self && resource != NULL) {
 		(void)ary_fail(err, ARY_NOT_LEADER,
-			       "this node's %s is full; ask another node; nothing was stored",
+			       "this node's %s" ARY_FULL_FOLLOWER_TEXT "; nothing was stored",
 			       resource);
 	} else {
 		(void)ary_fail(err, ARY_NOT_LEADER,

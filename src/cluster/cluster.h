@@ -105,6 +105,9 @@ enum {
 	"the writes during one copy must fit the spare disk of the sender and of the leader; " \
 	"enlarge it, or write less"
 
+/* Follows "disk" or "memory" in the NOT_LEADER of a full follower. Commands recognize it. */
+#define ARY_FULL_FOLLOWER_TEXT " is full; ask another node"
+
 #define ARY_COPY_TOO_LARGE_HINT "give the node more room, or delete keys; it then copies the store"
 
 /* How much of a store a node has copied. All zero: unknown. */

@@ -138,7 +138,7 @@ enum ary_step ary_consistency_finish(struct ary_api *api, struct ary_call *call)
 	const char *resource = ary_cluster_own_full_resource(&state);
 	char cause[64] = "";
 	if (resource != NULL)
-		(void)snprintf(cause, sizeof(cause), ", and its %s is full; ask another node",
+		(void)snprintf(cause, sizeof(cause), ", and its %s" ARY_FULL_FOLLOWER_TEXT,
 			       resource);
 	(void)ary_fail(&err, call->read_index.request.status,
 		       "this node cannot confirm that it has the latest writes%s; "

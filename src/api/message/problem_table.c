@@ -334,7 +334,8 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 	[ARY_PROBLEM_NO_LEADER] = {
 		"no-leader", 503, 1, "No leader",
 		"The cluster has no leader: too few nodes are up and connected for a quorum, or an "
-		"election is in progress. The request had no effect.",
+		"election is in progress. Or this node cannot follow its leader; the detail then "
+		"says why. The request had no effect.",
 		RETRY " If the error persists, GET /cluster shows which nodes are missing. Stale "
 		"reads (?consistency=stale) need no leader."},
 	[ARY_PROBLEM_LEADER_TOO_OLD] = {

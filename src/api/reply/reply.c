@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 #include "api/reply/reply.h"
 
+#include <string.h>
+
+#include "cluster/cluster.h"
 #include "log/decode_json.h"
 
 struct ary_reply ary_reply_parse(struct ary_bytes body)
@@ -83,6 +86,9 @@ enum ary_status ary_reply_failure(const struct ary_reply *reply, unsigned http_s
 	enum ary_status status = reply->is_known ? ary_problem_status(reply->problem)
 						 : status_of_number(http_status, is_write);
 
+	/* A problem type has one title. Here "No leader" would suggest a forced recovery. */
+	if (status == ARY_NOT_LEADER && strstr(detail, ARY_FULL_FOLLOWER_TEXT) != NULL)
+		title = "Node is full";
 	if (*title == '\0')
 		return ary_fail(err, status, "the response has status %u, and no reason",
 				http_status);

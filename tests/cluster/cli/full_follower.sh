@@ -43,6 +43,10 @@ check "the other nodes accept a write" ask_retrying 201 -X PUT -d 1 "$lead_url/k
 count=$(forwarded)
 curl -s -m 60 "$follow_url/readyz?reads" >"$work/probe" &
 prober=$!
+"$aryavarth" rm --prefix missed --server "$follow_url" 2>"$work/rm" &
+remover=$!
+"$aryavarth" backup "$work/backups" --server "$follow_url" 2>"$work/backup" &
+saver=$!
 begin GET missed
 reader=$!
 begin DELETE absent
@@ -60,6 +64,11 @@ wait "$reader" "$deleter" "$prober"
 check "the delete's 503 names the full disk" \
 	has absent '"status":503' 'disk is full.*nothing was stored'
 check "the read's 503 names the full disk" has missed '"status":503' 'disk is full'
+wait "$remover" "$saver" || true
+for command in rm backup; do
+	check "$command names the full disk" has "$command" 'Node is full: .*disk is full'
+	check "$command does not deny the leader" fails grep -qi 'no leader' "$work/$command"
+done
 check "the lagging follower is not ready for reads" has probe 'read failed' '^not ready'
 check "the later value stays" ask_retrying 200 "$lead_url/keys/absent"
 
