@@ -54,7 +54,7 @@ static bool print_chunk(void *context, struct ary_bytes bytes)
 {
 	if (!ary_transfer_is_ours(context))
 		return false;
-	ary_console_write(bytes);
+	ary_console_write_value(bytes);
 	return ary_console_good();
 }
 

@@ -89,16 +89,18 @@ enum ary_exit ary_cmd_compact(const struct ary_config *config)
 
 /* ---- verify ---- */
 
-/* Returns the text of SEGMENT's error, without the file name at its start. */
-static const char *reason(const struct ary_segment_report *segment)
+/* Prints the text of SEGMENT's error, without the file name at its start. It may quote a key. */
+static void print_reason(const struct ary_segment_report *segment)
 {
 	const char *text = segment->error.text;
 	size_t size = strlen(segment->name);
 
-	if (strncmp(text, segment->name, size) != 0)
-		return text;
-	text += size;
-	return strncmp(text, ": ", 2) == 0 ? text + 2 : text + strspn(text, " ");
+	if (strncmp(text, segment->name, size) == 0) {
+		text += size;
+		text += strncmp(text, ": ", 2) == 0 ? 2 : strspn(text, " ");
+	}
+	ary_console_write_key(ary_bytes_of(text));
+	putchar('\n');
 }
 
 static void print_segment(void *context, const struct ary_segment_report *segment)
@@ -108,7 +110,7 @@ static void print_segment(void *context, const struct ary_segment_report *segmen
 	printf("%s bytes %" PRIu64 " lines %" PRIu64 " sets %" PRIu64 " removes %" PRIu64 " ",
 	       segment->name, segment->bytes, segment->lines, segment->sets, segment->removes);
 	if (segment->status != ARY_OK)
-		printf("%s\n", reason(segment));
+		print_reason(segment);
 	else if (segment->unused)
 		puts("unused (would be removed)");
 	else if (segment->torn_bytes > 0)

@@ -49,7 +49,7 @@ static bool print_key(void *context, struct ary_bytes key, uint64_t seq)
 		return true;
 	line->size = 0;
 	if (!listing->config->json) {
-		ary_console_write(key);
+		ary_console_write_key(key);
 	} else if (ary_buf_printf(line, "{") && ary_json_string_append_member(line, "key", key) &&
 		   ary_buf_printf(line, ",\"seq\":%" PRIu64 "}", seq)) {
 		ary_console_write(ary_buf_view(line));

@@ -2,6 +2,7 @@
 /* The command watch: prints a server's change feed, or runs a command for each change. After a lost
  * connection it resumes from the last revision, and so misses nothing. */
 #include <inttypes.h>
+#include <stdio.h>
 
 #include "app/client/change_stream.h"
 #include "app/client/local.h"
@@ -24,7 +25,6 @@ struct watch {
 	struct ary_change_stream changes;
 	struct ary_watch_exec runner;
 	struct ary_buf scratch; /* backs the decoded fields of the current line */
-	struct ary_buf text;
 	uint64_t after;		/* revision of the last change handled; the resume point */
 	uint64_t timeline;	/* that of `after`, if the resume point is a Mark; otherwise 0 */
 	uint64_t left;		/* changes left until --limit */
@@ -44,16 +44,12 @@ static bool is_change(const struct ary_change *line)
 static enum ary_status print(struct watch *watch, const struct ary_change *change,
 			     struct ary_bytes line)
 {
-	struct ary_buf *text = &watch->text;
-
-	text->size = 0;
 	if (watch->config->watch_json) {
 		ary_console_write(line);
 	} else if (is_change(change)) {
-		if (!ary_buf_printf(text, "%s ", ary_watch_exec_change_name(change)) ||
-		    !ary_buf_append(text, change->key) || !ary_buf_append(text, ary_bytes_of("\n")))
-			return ary_fail(&watch->err, ARY_NO_MEMORY, "no memory for a change");
-		ary_console_write(ary_buf_view(text));
+		printf("%s ", ary_watch_exec_change_name(change));
+		ary_console_write_key(change->key);
+		ary_console_write(ary_bytes_of("\n"));
 	}
 	/* Flush, so that the consumer sees each change at once. */
 	return ary_console_flush() ? ARY_OK : ARY_CANCELLED;
@@ -213,6 +209,5 @@ enum ary_exit ary_cmd_watch(const struct ary_config *config)
 	ary_change_stream_close(&watch.changes);
 	ary_watch_exec_release(&watch.runner);
 	ary_buf_release(&watch.scratch);
-	ary_buf_release(&watch.text);
 	return code;
 }

@@ -5,7 +5,9 @@
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 
+#include "base/alloc.h"
 #include "base/charclass.h"
 #include "base/number.h"
 #include "env/input.h"
@@ -30,13 +32,73 @@ static struct meter {
  * stdio only remembers that a write failed. */
 static int write_errno;
 
+/* The last write to a terminal has ended in C2, which may begin a C1 control character. */
+static bool holds_c2;
+
+/* Asks only once, because a list writes for each key. */
+static bool is_output_terminal(void)
+{
+	static int answer = -1;
+
+	if (answer < 0)
+		answer = ary_is_terminal(1);
+	return answer != 0;
+}
+
+/* Writes KEY to OUT. Bytes that could control a terminal become \xNN. */
+static void show(struct ary_bytes key, FILE *out)
+{
+	bool is_text = ary_utf8_valid(key);
+	uint8_t before = 0;
+
+	for (size_t i = 0; i < key.size; i++) {
+		uint8_t c = key.data[i];
+
+		/* In UTF-8, C2 followed by a byte below A0 is a C1 control character. */
+		if (c < 0x20 || c == 0x7f || (c >= 0x80 && !is_text) ||
+		    (before == 0xc2 && c < 0xa0))
+			fprintf(out, "\\x%02x", c);
+		else
+			fputc(c, out);
+		before = c;
+	}
+}
+
+/* Writes a part of a message to standard error. Any message may quote a key. */
+static ARY_PRINTF(1, 0) void vprint_error(const char *format, va_list values)
+{
+	va_list again;
+
+	if (!ary_is_terminal(2)) {
+		vfprintf(stderr, format, values);
+		return;
+	}
+	va_copy(again, values);
+	int size = vsnprintf(NULL, 0, format, again);
+	va_end(again);
+	char *text = size >= 0 ? ary_try_alloc((size_t)size + 1) : NULL;
+	if (text != NULL)
+		(void)vsnprintf(text, (size_t)size + 1, format, values);
+	show(ary_bytes_of(text != NULL ? text : "out of memory"), stderr);
+	free(text);
+}
+
+static ARY_PRINTF(1, 2) void print_error(const char *format, ...)
+{
+	va_list values;
+
+	va_start(values, format);
+	vprint_error(format, values);
+	va_end(values);
+}
+
 static ARY_PRINTF(1, 0) void print_message(const char *format, va_list values)
 {
 	ary_console_clear_progress();
 	/* Keep the order of output if stdout and stderr go to the same file. */
 	fflush(stdout);
 	fputs("aryavarth: ", stderr);
-	vfprintf(stderr, format, values);
+	vprint_error(format, values);
 	fputc('\n', stderr);
 }
 
@@ -59,29 +121,10 @@ enum ary_exit ary_complain(enum ary_exit code, const char *format, ...)
 	return code;
 }
 
-/* Writes KEY to OUT. Bytes that could control a terminal become \xNN. */
-static void show(struct ary_bytes key, FILE *out)
-{
-	bool is_text = ary_utf8_valid(key);
-	uint8_t before = 0;
-
-	for (size_t i = 0; i < key.size; i++) {
-		uint8_t c = key.data[i];
-
-		/* In UTF-8, C2 followed by a byte below A0 is a C1 control character. */
-		if (c < 0x20 || c == 0x7f || (c >= 0x80 && !is_text) ||
-		    (before == 0xc2 && c < 0xa0))
-			fprintf(out, "\\x%02x", c);
-		else
-			fputc(c, out);
-		before = c;
-	}
-}
-
 void ary_console_name(const char *what, struct ary_bytes key)
 {
 	ary_console_clear_progress();
-	fprintf(stderr, "%s: ", what);
+	print_error("%s: ", what);
 	show(key, stderr);
 	fputc('\n', stderr);
 }
@@ -97,11 +140,46 @@ void ary_console_show(struct ary_bytes key)
 	show(key, stdout);
 }
 
-void ary_console_write(struct ary_bytes bytes)
+void ary_console_write_value(struct ary_bytes bytes)
 {
 	if (bytes.size > 0 && fwrite(bytes.data, 1, bytes.size, stdout) < bytes.size &&
 	    write_errno == 0)
 		write_errno = errno;
+}
+
+void ary_console_write_key(struct ary_bytes key)
+{
+	if (is_output_terminal())
+		show(key, stdout);
+	else
+		ary_console_write_value(key);
+}
+
+static void release_c2(void)
+{
+	if (holds_c2)
+		putchar(0xc2);
+	holds_c2 = false;
+}
+
+void ary_console_write(struct ary_bytes text)
+{
+	if (!is_output_terminal()) {
+		ary_console_write_value(text);
+		return;
+	}
+	for (size_t i = 0; i < text.size; i++) {
+		uint8_t c = text.data[i];
+		bool is_c1 = holds_c2 && c >= 0x80 && c < 0xa0;
+
+		if (!is_c1)
+			release_c2();
+		holds_c2 = c == 0xc2;
+		if (is_c1 || c == 0x7f || (c < 0x20 && c != '\n' && c != '\t' && c != '\r'))
+			printf("\\u%04x", c);
+		else if (!holds_c2)
+			putchar(c);
+	}
 }
 
 bool ary_console_good(void)
@@ -120,7 +198,7 @@ bool ary_console_flush(void)
 
 void ary_console_end_line(void)
 {
-	if (ary_is_terminal(1))
+	if (is_output_terminal())
 		ary_console_write(ary_bytes_of("\n"));
 }
 
@@ -175,6 +253,7 @@ void ary_console_clear_progress(void)
 
 enum ary_exit ary_console_finish(enum ary_exit code)
 {
+	release_c2();
 	bool failed = ferror(stdout);
 	int os_errno = fflush(stdout) == 0 ? ary_output_error(1) : errno;
 	struct ary_error err;

@@ -2,6 +2,10 @@
 /* Standard input, output and error for the commands.
  *
  * Output goes through stdio. ary_console_finish detects write errors at the end.
+ *
+ * Any client can choose a key, and a terminal obeys control characters. So on a terminal, messages
+ * and all writes but ary_console_write_value escape them. Never pass a key to printf.
+ *
  * Threads: one. */
 #ifndef ARY_APP_OPTIONS_CONSOLE_H
 #define ARY_APP_OPTIONS_CONSOLE_H
@@ -32,8 +36,16 @@ void ary_console_name(const char *what, struct ary_bytes key);
 /* Writes KEY to standard output for people: bytes that could control a terminal become \xNN. */
 void ary_console_show(struct ary_bytes key);
 
-/* Writes BYTES to standard output as they are. */
-void ary_console_write(struct ary_bytes bytes);
+/* Writes KEY, or a line's text that quotes one, to standard output: on a terminal as
+ * ary_console_show, otherwise as it is. */
+void ary_console_write_key(struct ary_bytes key);
+
+/* Writes TEXT, such as JSON lines, to standard output. On a terminal, control characters other than
+ * JSON's white space become \u00NN, so JSON keeps its meaning. TEXT may end inside a character. */
+void ary_console_write(struct ary_bytes text);
+
+/* Writes BYTES of a value to standard output as they are. */
+void ary_console_write_value(struct ary_bytes bytes);
 
 /* Whether all writes to standard output have succeeded so far. */
 bool ary_console_good(void);

@@ -70,8 +70,9 @@ static const char *find_forced_prefix(const struct run *run)
 
 static void print_accepted(const struct ary_shard_client *shard, struct ary_bytes prefix)
 {
-	printf("%s owns '%.*s', whose keys are lost\n", shard->server.url.base, (int)prefix.size,
-	       (const char *)prefix.data);
+	printf("%s owns '", shard->server.url.base);
+	ary_console_write_key(prefix);
+	printf("', whose keys are lost\n");
 }
 
 /* Makes shard number I the owner of the lost PREFIX, by the steps of a move without keys. */

@@ -365,8 +365,9 @@ static enum ary_exit run(struct resolve *resolve)
 			"%s; remove the cause, and run the command again. Before the keys "
 			"are saved, 'move PREFIX --cancel' at the loser aborts it",
 			resolve->err.text);
-	printf("%s no longer owns '%s', and routes it to %s\n", ary_shard_name(&resolve->loser),
-	       resolve->text, ary_shard_name(&resolve->winner));
+	printf("%s no longer owns '", ary_shard_name(&resolve->loser));
+	ary_console_write_key(ary_bytes_of(resolve->text));
+	printf("', and routes it to %s\n", ary_shard_name(&resolve->winner));
 	return repair_routes(resolve) ? ARY_EXIT_OK : ARY_EXIT_MISS;
 }
 
