@@ -17,6 +17,9 @@ lists_equal() {
 	done
 }
 
+# The limits of file size below need one large segment, whatever the file system.
+export ARYAVARTH_ROTATE_BYTES=1GiB
+
 # A single server, before there is a cluster.
 head -c 30000000 /dev/urandom >"$work/large"
 serve --dir "$work/store2"
