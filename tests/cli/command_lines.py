@@ -7,6 +7,7 @@ import random
 MIB = 1 << 20
 JSON, FORM = "application/json", "application/x-www-form-urlencoded"
 MULTIPART = "multipart/form-data; boundary=x"
+METADATA = {"Aryavarth-Meta-Owner": "ann", "Aryavarth-Meta-Long": "m" * 900}
 PARTS = b'--x\r\nContent-Disposition: form-data; name="a"\r\n\r\n1\r\n--x--\r\n'
 
 
@@ -25,8 +26,7 @@ STORED = {
     b"doc": (b'{"a": 1, "b": {"c": [1, 2.50]}}', typed(JSON)),
     b"doc/untyped": (b'{"a":1}', {}),
     b"doc/broken": (b'{"a":', typed(JSON)),
-    b"doc/meta": (b'{"a":1}', typed(JSON, **{"Aryavarth-Meta-Owner": "ann",
-                                            "Aryavarth-Meta-Long": "m" * 900})),
+    b"doc/meta": (b'{"a":1}', typed(JSON, **METADATA)),
     b"doc/gzip": (gzip.compress(b'{"a":1}', mtime=0), typed(JSON, **{"Content-Encoding": "gzip"})),
     b"brotli": (b"not really", {"Content-Encoding": "br"}),
     b"page": (b"<p>\xc3\xa4</p>\n" * 300, typed("text/html; charset=utf-8")),
@@ -179,7 +179,8 @@ class Generator:
         """Prefers the stored keys that begin with USUAL."""
         stored = [*STORED, *EXPIRING]
         fitting = [key for key in stored if key.startswith(usual)]
-        return self.pick(self.pick([fitting] * 4 + [stored, ODD_KEYS, self.written] * 2 + [
+        return self.pick(self.pick([fitting] * (14 if usual else 4) + [
+            stored, ODD_KEYS, self.written] * 2 + [
             ODD_KEYS, LONG_KEYS, [b"missing", b"new/b", b"away/new", b"gone"]]))
 
     def keys(self):

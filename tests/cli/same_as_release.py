@@ -33,7 +33,7 @@ NOBODY = 65534
 # Most lines go to the kinds in which commands succeed.
 KINDS = {"plain": 5, "compacted": 2, "limited": 1, "cache": 1, "shard": 2, "missing": 1, "empty": 1,
          "file": 0.3, "link": 0.3, "unwritable": 1, "unreadable": 0.3, "held": 0.5, "node": 1,
-         "restoring": 1, "torn": 0.5, "damaged": 0.5, "full": 1}
+         "restoring": 1, "torn": 0.5, "damaged": 0.5, "full": 1, "nearly_full": 1}
 # After some lines, few of the keys are left. The first write ends some kinds.
 LINES_OF_A_COPY = {"missing": 3, "empty": 3, "torn": 3, "held": sys.maxsize}
 TIME = re.compile(rb"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?Z|(?<!\d)[1-9]\d{12}(?!\d)")
@@ -45,12 +45,15 @@ NOISE = [(re.compile(pattern), text) for pattern, text in [
     (rb"aryavarth-[0-9a-f]{16}", b"aryavarth-ID"),
     (rb'((?:index_bytes|free_bytes|"others")"?[ :=]+)\d+', rb"\1N"),
     (rb"-[0-9a-f]{8}\.log", b"-CRC.log"),
+    (rb"(bytes_after|written_bytes) \d+", rb"\1 N"),  # checksums have more or fewer digits
+    (rb"\d+\.log at byte \d+(: No space left on device\D*)\d*", rb"N.log\1"),
     (rb'"durable":\d+,', b""),  # only the first record of a group commit has it
 ]]
 # The changes since the release that the changelog lists: a pattern in the output of either program,
 # and its replacement.
 CHANGED = [(re.compile(pattern), text) for pattern, text in [
     (rb'(reserve_bytes"?[ :=]+)\d+', rb"\1N"),
+    (rb"\d+ (more bytes|bytes are free)", rb"N \1"),
 ]]
 
 
@@ -183,7 +186,7 @@ class Twin:
             self.store.write_bytes(b"no store")
         elif kind == "link":
             self.store.symlink_to(source.resolve())
-        elif kind == "full":
+        elif kind.endswith("full"):
             self.store.mkdir()
             subprocess.run(["mount", "-t", "tmpfs", "-o", "size=24m", "tmpfs", self.store],
                            check=True)
@@ -191,6 +194,8 @@ class Twin:
             with contextlib.suppress(OSError), open(self.store / "filler", "ab", 0) as filler:
                 while True:
                     filler.write(bytes(1 << 20))
+            if kind == "nearly_full":
+                os.truncate(filler.name, os.path.getsize(filler.name) - (1 << 20))
         elif source.exists():
             shutil.copytree(source, self.store)
         if self.user:
@@ -214,8 +219,10 @@ class Twin:
                     group=self.user, timeout=PATIENCE_SECONDS)
             except subprocess.TimeoutExpired:
                 return b"hangs", b"", b""
-        return b"%d" % done.returncode, done.stdout or b"", done.stderr.replace(
-            bytes(self.folder), b"FOLDER")
+        # The command may end before a compaction in the background fails.
+        stderr = re.sub(rb"level=error event=compaction_failed .*\n", b"", done.stderr)
+        return (b"%d" % done.returncode, done.stdout or b"",
+                stderr.replace(bytes(self.folder), b"FOLDER"))
 
     def paths(self):
         return [self.store, *sorted(self.store.rglob("*"))] if self.store.exists() else []
@@ -286,6 +293,9 @@ class Comparison:
         if keeps_type and status == b"0":
             found.pop("standard error", None)
             found.pop("log", None)
+        # A full disk refuses a whole group commit, whose bounds are chance.
+        if all(b"No space left on device;" in result[2] for result in results):
+            found.pop("log", None)
         if found:
             # Lines that differ only in their keys and numbers are one group.
             name, pair = next((name, found[name]) for name in ("standard error", *names)
@@ -296,7 +306,9 @@ class Comparison:
         return is_same
 
     def play(self, kind, seed, count):
-        source = self.templates.get(kind, self.templates["plain"])
+        # On a small disk, a large active segment is sealed before or after the next write.
+        source = self.templates.get(kind, self.templates[
+            "compacted" if kind.endswith("full") else "plain"])
         if kind in ("missing", "empty"):
             source = source.with_name(kind)
             if kind == "empty":
@@ -312,7 +324,11 @@ class Comparison:
                         if kind == "held":
                             stack.enter_context(twin.served(self.old.folder / "aryavarth"))
                 is_same = self.compare(generator.line(), f"{kind}, seed {seed}, line {number}")
-                if not is_same and kind != "held":
+                if not is_same and kind.endswith("full"):
+                    # A copy would not have the same free space.
+                    for twin in self.old, self.new:
+                        twin.prepare(kind, source)
+                elif not is_same and kind != "held":
                     self.new.prepare(kind, self.old.store)
 
     def report(self):
