@@ -145,7 +145,7 @@ for file in "$top"/README.md "$top"/docs/{,*/}*.md "$top"/examples/{,*/}README.m
 	fi
 	! grep -q 'amazonaws.com' "$file" || serve_bucket
 	run_page "$file"
-	unset ARYAVARTH_SERVER
+	unset ARYAVARTH_SERVER ARYAVARTH_TOKEN_FILE
 	stop_server TERM
 	check "$page: there are lines to run" [ "$compared" -gt 0 ]
 	all=$((all + compared))
