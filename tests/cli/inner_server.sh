@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: the server behind --dir is invisible. It does not listen, needs no network, and adds no
 # proxy, timeout, URL limit or form parsing to a command.
+# Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 
