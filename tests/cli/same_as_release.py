@@ -53,8 +53,12 @@ NOISE = [(re.compile(pattern), text) for pattern, text in [
 # and its replacement.
 CHANGED = [(re.compile(pattern), text) for pattern, text in [
     (rb'(reserve_bytes"?[ :=]+)\d+', rb"\1N"),
+    (rb"env\|docker\|json", b"env|json"),
     (rb"\d+ (more bytes|bytes are free)", rb"N \1"),
 ]]
+# 0.5.0's `set` without --type drops the key's type. Now it keeps the type, or says that it is gone.
+KEPT_TYPE = re.compile(r"\s*(text/|[^;]*[/+]json\s*(;|$))", re.IGNORECASE)
+TYPE_IS_GONE = re.compile(rb"aryavarth: stored, but the key's type .* is gone.*\n")
 
 
 def normalize(text):
@@ -168,7 +172,9 @@ class Twin:
         shutil.copy(program, self.folder / "aryavarth")
         self.store = self.folder / "store"
         self.env = {name: value for name, value in site.env.items() if "SAN_OPTIONS" in name} | {
-            "PATH": "/usr/bin:/bin", "TMPDIR": "tmp"}
+            "PATH": "/usr/bin:/bin", "TMPDIR": "tmp",
+            # An automatic compaction would race with the end of the command.
+            "ARYAVARTH_COMPACT_STALE_BYTES": "0"}
         (self.folder / "tmp").mkdir()
         (self.folder / "tmp").chmod(0o777)
         self.user = None
@@ -268,15 +274,9 @@ class Comparison:
         self.groups = collections.defaultdict(list)
         self.statuses = collections.Counter()
 
-    def keeps_type(self, line):
-        """Since 0.5.0, `set` without --type keeps a type of JSON or text, or says it is gone."""
-        return line.untyped_key is not None and bool(re.match(
-            r"\s*(text/|[^;]*[/+]json\s*(;|$))",
-            self.old.stat(line.untyped_key).get("type") or "", re.IGNORECASE))
-
     def compare(self, line, place):
         """Returns whether the twins still have the same data."""
-        keeps_type = self.keeps_type(line)
+        lost_type = line.untyped_key and self.old.stat(line.untyped_key).get("type")
         env = {name: value.replace("TRAP", self.trap.address) for name, value in line.env.items()}
         results = []
         for twin in self.old, self.new:
@@ -286,12 +286,13 @@ class Comparison:
         command, status = line.words[0].decode(), results[0][0]
         self.statuses[command, status == b"0"] += 1
         names = "exit status", "standard output", "standard error", "connections", "files", "log"
+        if lost_type:
+            results[1][2] = TYPE_IS_GONE.sub(b"", results[1][2])
         found = {name: pair for name, old, new in zip(names, *results)
                  if (pair := first_difference(old, new))}
         # Noise of different lengths would show in the sizes that later commands print.
         is_same = not {"files", "log"} & found.keys() and len(results[0][-1]) == len(results[1][-1])
-        if keeps_type and status == b"0":
-            found.pop("standard error", None)
+        if lost_type and KEPT_TYPE.match(lost_type) and status == b"0":
             found.pop("log", None)
         # A full disk refuses a whole group commit, whose bounds are chance.
         if all(b"No space left on device;" in result[2] for result in results):
