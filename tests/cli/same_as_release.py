@@ -36,6 +36,7 @@ KINDS = {"plain": 5, "compacted": 2, "limited": 1, "cache": 1, "shard": 2, "miss
          "restoring": 1, "torn": 0.5, "damaged": 0.5, "full": 1, "nearly_full": 1}
 # After some lines, few of the keys are left. The first write ends some kinds.
 LINES_OF_A_COPY = {"missing": 3, "empty": 3, "torn": 3, "held": sys.maxsize}
+CRASHES = [b"%d" % -signal.SIGABRT, b"%d" % -signal.SIGSEGV, b"hangs"]
 TIME = re.compile(rb"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?Z|(?<!\d)[1-9]\d{12}(?!\d)")
 NOISE = [(re.compile(pattern), text) for pattern, text in [
     (rb'"crc":"\w{8}"', b'"crc":CRC'),
@@ -242,13 +243,14 @@ class Twin:
                          for path in paths if path.suffix == ".log"))
 
     def stat(self, key):
-        """Works on a copy, because even a read can repair a store."""
+        """Works on a copy without the restore flag. Even a read can repair a store."""
         if not self.store.is_dir():
             return {}
         copy = shutil.copytree(self.store, self.folder / "copy", dirs_exist_ok=True,
                                ignore=shutil.ignore_patterns("filler"))
-        done = subprocess.run(["./aryavarth", "stat", "--dir", "copy", "--json", "--", key],
-                              cwd=self.folder, env=self.env, capture_output=True)
+        for words in ["rm", "aryavarth:restoring"], ["stat", "--json", "--", key]:
+            done = subprocess.run(["./aryavarth", "--dir", "copy", *words], cwd=self.folder,
+                                  env=self.env, capture_output=True)
         shutil.rmtree(copy)
         return json.loads(done.stdout) if done.returncode == 0 else {}
 
@@ -297,9 +299,14 @@ class Comparison:
         # A full disk refuses a whole group commit, whose bounds are chance.
         if all(b"No space left on device;" in result[2] for result in results):
             found.pop("log", None)
+        # An abort is no behaviour to keep.
+        if results[1][0] in CRASHES:
+            found["crash"] = results[0][2][:320], results[1][2][:320]
+        elif status in CRASHES:
+            found.clear()
         if found:
             # Lines that differ only in their keys and numbers are one group.
-            name, pair = next((name, found[name]) for name in ("standard error", *names)
+            name, pair = next((name, found[name]) for name in ("standard error", *found)
                               if name in found)
             shape = [re.sub(rb"'.*'|\".*\"|\d+", b"", text)[:60] for text in pair]
             self.groups[command, *found, *shape * (name == "standard error")].append(
