@@ -56,8 +56,9 @@ static const struct ary_help_topic topics[] = {
 	  "Several files count as one, and each must have a key. A backup that says that it is "
 	    "not complete is refused.\n" },
 	{ ARY_FOR_IMPORT, "When --sync is not one transaction",
-	  "Standard error says so if the changes are too many or too large, or span shards. The "
-	    "deletes then come first, and each change is a compare-and-swap by itself.\n"
+	  "Standard error says so if the changes are too many or too large, or span shards. Each "
+	    "change is then a compare-and-swap by itself. The deletes come last, and only if no "
+	    "write has failed. So the store needs room for the old keys and the new ones.\n"
 	  "A key that somebody writes meanwhile keeps that value. The other changes are applied, "
 	    "and the exit status is 1.\n"
 	  "Changes that span shards need the permission stats.\n" },
@@ -83,7 +84,7 @@ static const struct ary_help_topic topics[] = {
 	    "with three octal digits. Backquotes are ordinary characters.\n"
 	  "In a bare value, a comment begins at a space and #, but only after some text. So "
 	    "'A= # note' has the value '# note'.\n"
-	  "A line with only a name is skipped, and named on standard error.\n"
+	  "A line with only a name is skipped. Standard error has its number.\n"
 	  "Unlike Compose, the import fails at text after a closing quote, and at a name with "
 	    "other characters than ASCII letters, digits and _.-[]\n" },
 	{ ARY_FOR_IMPORT, "CSV",

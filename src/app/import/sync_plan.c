@@ -15,7 +15,14 @@ enum { ARRAY_BYTES_MAX = 4 * 1024 * 1024 };
 enum ary_status ary_sync_plan_open(struct ary_sync_plan *out, struct ary_error *err)
 {
 	*out = (struct ary_sync_plan){.count = 0};
-	return ary_temp_file_open(&out->lines, err);
+	enum ary_status status = ary_temp_file_open(&out->lines, err);
+
+	if (status != ARY_OK)
+		return status;
+	status = ary_temp_file_open(&out->removes, err);
+	if (status != ARY_OK)
+		ary_temp_file_close(&out->lines);
+	return status;
 }
 
 /* Adds CHANGE, a Set or an Rm, to the transaction. False: out of memory. */
@@ -44,6 +51,7 @@ static bool add_to_array(struct ary_sync_plan *plan, const struct ary_change *ch
 enum ary_status ary_sync_plan_add(struct ary_sync_plan *plan, const struct ary_change *change,
 				  struct ary_error *err)
 {
+	struct ary_temp_file *file = change->op == ARY_CHANGE_RM ? &plan->removes : &plan->lines;
 	bool fits;
 
 	plan->line.size = 0;
@@ -52,11 +60,12 @@ enum ary_status ary_sync_plan_add(struct ary_sync_plan *plan, const struct ary_c
 		plan->count++;
 		fits = fits && add_to_array(plan, change);
 		plan->parts.size = 0;
-		plan->kept_bytes = plan->lines.size + plan->line.size;
+		if (change->op == ARY_CHANGE_SET)
+			plan->kept_bytes = plan->lines.size + plan->line.size;
 	} else if (!plan->is_too_large && plan->parts.size < ARRAY_BYTES_MAX) {
 		fits = fits && ary_buf_append(&plan->parts, change->value);
 	}
-	return fits ? ary_temp_file_append(&plan->lines, ary_buf_view(&plan->line), err)
+	return fits ? ary_temp_file_append(file, ary_buf_view(&plan->line), err)
 		    : ary_fail(err, ARY_NO_MEMORY, "no memory for a value");
 }
 
@@ -78,18 +87,34 @@ static void release_buffers(struct ary_sync_plan *plan)
 void ary_sync_plan_close(struct ary_sync_plan *plan)
 {
 	ary_temp_file_close(&plan->lines);
+	ary_temp_file_close(&plan->removes);
 	release_buffers(plan);
 }
 
 /* ---- Applying ---- */
 
-/* REASON says why the plan is not one transaction. */
+/* Applies the lines in FILE, and adds the keys that have changed meanwhile to *CONFLICTS. */
+static enum ary_exit send_file(struct ary_temp_file *file, const struct ary_config *config,
+			       bool fans_out, uint64_t *conflicts)
+{
+	const struct ary_import_source lines = {.config = config, .lines = file};
+	struct ary_importer_report report = {.lines = 0};
+
+	if (file->size == 0)
+		return ARY_EXIT_OK;
+	enum ary_exit code = fans_out ? ary_import_shards(&lines, &report)
+				      : ary_import_lines(&lines, ary_inner_server_store(), &report);
+	*conflicts += report.conflicts;
+	return code;
+}
+
+/* REASON says why the plan is not one transaction. The deletes come last, so that a refused value
+ * does not cost the key that it was to replace. */
 static enum ary_exit send_lines(struct ary_sync_plan *plan, const struct ary_config *config,
 				bool spans_shards, const char *reason)
 {
-	const struct ary_import_source lines = {.config = config, .lines = &plan->lines};
 	const bool fans_out = ary_fan_out_is_needed(config, ary_bytes_of(config->import_prefix));
-	struct ary_importer_report report = {.lines = 0};
+	uint64_t conflicts = 0;
 
 	if (spans_shards && !fans_out)
 		return ary_complain(ARY_EXIT_STORE,
@@ -97,14 +122,18 @@ static enum ary_exit send_lines(struct ary_sync_plan *plan, const struct ary_con
 				    "permission stats, which finds them; nothing was applied");
 	release_buffers(plan);
 	ary_warn("this sync is not atomic, because %s; each key is written by itself", reason);
-	enum ary_exit code = fans_out ? ary_import_shards(&lines, &report)
-				      : ary_import_lines(&lines, ary_inner_server_store(), &report);
-	if (code != ARY_EXIT_OK || report.conflicts == 0)
+	enum ary_exit code = send_file(&plan->lines, config, fans_out, &conflicts);
+	if (code != ARY_EXIT_OK)
+		return ary_complain(
+			code,
+			"nothing was deleted; an import without --sync names the entry that fails");
+	code = send_file(&plan->removes, config, fans_out, &conflicts);
+	if (code != ARY_EXIT_OK || conflicts == 0)
 		return code;
 	return ary_complain(ARY_EXIT_MISS,
 			    "keys that changed during the sync, and were left alone: %" PRIu64
 			    "; the other changes were applied; run the command again",
-			    report.conflicts);
+			    conflicts);
 }
 
 /* Says why the transaction has failed with ERR. */

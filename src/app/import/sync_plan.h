@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The writes of `import --sync`, each a compare-and-swap. A plan keeps them in two forms: as one
- * transaction, while they fit, and as change lines in a temporary file. The lines are sent if there
+ * transaction, while they fit, and as change lines in temporary files. The lines are sent if there
  * is no transaction, or if the server refuses it for its size or for its shards.
  *
  * Threads: one. Limits: a transaction has 4 MiB, which is a server's default limit. */
@@ -12,9 +12,10 @@
 
 struct ary_sync_plan {
 	/* Private. */
-	struct ary_temp_file lines;
-	uint64_t kept_bytes; /* of `lines`: all but the Parts that await their Set */
-	uint64_t count;	     /* of the Sets and Rms */
+	struct ary_temp_file lines;   /* the Sets and their Parts */
+	struct ary_temp_file removes; /* sent only after all of `lines` */
+	uint64_t kept_bytes;	      /* of `lines`: all but the Parts that await their Set */
+	uint64_t count;		      /* of the Sets and Rms */
 	struct ary_buf line;
 	struct ary_buf parts; /* the values of those Parts, while a transaction could hold them */
 	struct ary_buf array; /* the transaction */

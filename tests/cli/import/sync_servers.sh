@@ -10,6 +10,7 @@
 
 cd "$work" || exit 1
 url_small=
+url_strict=
 start a --dir a
 start b --dir b
 
@@ -43,6 +44,19 @@ for store in "--server=$url_a" --dir=local; do
 	expect 0 rm "$store" size/A
 	is_atomic no size/ larger
 done
+
+# A value that is refused costs no key.
+mkdir pages
+seq 100000 >pages/old
+start strict --dir strict --max-value-bytes 2MiB
+store=--server=$url_strict
+is_atomic yes pages/ pages
+mv pages/old pages/new
+seq 1000000 >pages/large
+expect 3 import "$store" --sync --prefix pages/ pages
+assert_stderr 'nothing was deleted'
+expect 0 stat "$store" pages/old
+stop TERM strict
 
 "$aryavarth" token admin admin --add tokens >admin.token
 "$aryavarth" token whole write app/ --add tokens >whole.token
