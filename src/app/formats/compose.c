@@ -2,6 +2,9 @@
 /* A value is read in two steps: first its escapes, then its references. */
 #include "app/formats/compose.h"
 
+#include <inttypes.h>
+#include <stdio.h>
+
 #include "app/formats/env.h"
 #include "app/formats/interpolation.h"
 #include "base/number.h"
@@ -251,6 +254,17 @@ static enum ary_status yield_variable(struct ary_reader *reader, const struct en
 	return status == ARY_OK ? ary_scope_define(scope, set.key, set.value.size, err) : status;
 }
 
+/* Reports the line, and not NAME, which may be a line of a secret that lacks its quotes. */
+static void skip_name(const struct ary_reader *reader, struct ary_bytes name)
+{
+	char line[sizeof("line ") + ARY_U64_DIGITS_MAX];
+
+	(void)snprintf(line, sizeof(line), "line %" PRIu64, reader->line);
+	reader->omit(reader->context, "variables without a value", ary_bytes_of(line));
+	if (reader->skip != NULL)
+		reader->skip(reader->context, name);
+}
+
 static enum ary_status load_chunk(struct ary_reader *reader, struct ary_error *err)
 {
 	struct compose_state *state = reader->state;
@@ -287,7 +301,7 @@ static enum ary_status step(struct ary_reader *reader, struct ary_error *err)
 	if (entry.has_value)
 		return yield_variable(reader, &entry, err);
 	if (entry.name.size > 0 && !ary_scope_has(&state->scope, entry.name))
-		ary_reader_skip(reader, "variables without a value", entry.name);
+		skip_name(reader, entry.name);
 	return ARY_OK;
 }
 

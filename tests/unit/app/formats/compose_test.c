@@ -143,7 +143,8 @@ TEST(errors_have_the_line_and_no_value)
 
 TEST(a_name_alone_is_omitted_unless_it_has_a_value)
 {
-	expect_omitted(ary_compose_format(), "A=1\nA\nB \r\n", "variables without a value: B\n");
+	expect_omitted(ary_compose_format(), "A=1\nA\nB \r\n",
+		       "variables without a value: line 3\n");
 }
 
 TEST(env_names_only_the_variables_that_compose_reads_differently)
