@@ -313,6 +313,9 @@ static enum ary_status find_versions(struct ary_history_files *files, struct ary
 {
 	static const struct ary_hash_secret secret;
 	const struct ary_entry wanted = {.seq = 0};
+
+	if (key.size > ARY_INDEX_KEY_BYTES_MAX)
+		return ARY_OK;
 	struct ary_index *keys = ary_index_create(&secret);
 	struct ary_entry old;
 	bool had;
