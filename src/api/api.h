@@ -54,6 +54,8 @@ struct ary_api *ary_api_create(const struct ary_api_options *options);
 /* Takes API (NULL is fine). No call may be in progress. */
 void ary_api_destroy(struct ary_api *api);
 
+bool ary_api_is_inner(const struct ary_api *api);
+
 /* Sets the progress of log replay, for /readyz. */
 void ary_api_set_progress(struct ary_api *api, uint64_t done_bytes, uint64_t total_bytes);
 

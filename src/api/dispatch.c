@@ -69,6 +69,11 @@ struct ary_api *ary_api_create(const struct ary_api_options *options)
 	return api;
 }
 
+bool ary_api_is_inner(const struct ary_api *api)
+{
+	return api->options.is_inner;
+}
+
 void ary_api_destroy(struct ary_api *api)
 {
 	if (api == NULL)

@@ -11,6 +11,7 @@ enum { LINE_BYTES = 1024 };
 
 static enum ary_diag_level level_max = ARY_DIAG_INFO;
 static void (*format_time)(char out[ARY_DIAG_TIME_BYTES]);
+static void (*take_cut_off)(const struct ary_error *err);
 
 bool ary_diag_is_enabled(enum ary_diag_level level)
 {
@@ -119,4 +120,17 @@ void ary_diag_failure(enum ary_diag_level level, const char *event, const struct
 	char quoted[ARY_DIAG_QUOTED_BYTES];
 
 	ary_diag(level, event, "error=%s", ary_diag_quote(err->text, quoted));
+}
+
+void ary_diag_cut_off(enum ary_diag_level level, const char *event, const struct ary_error *err)
+{
+	if (take_cut_off != NULL)
+		take_cut_off(err);
+	else
+		ary_diag_failure(level, event, err);
+}
+
+void ary_diag_divert_cut_offs(void (*take)(const struct ary_error *err))
+{
+	take_cut_off = take;
 }

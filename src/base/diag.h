@@ -43,6 +43,14 @@ ARY_COLD void ary_diag(enum ary_diag_level level, const char *event, const char 
 ARY_COLD void ary_diag_failure(enum ary_diag_level level, const char *event,
 			       const struct ary_error *err);
 
+/* As ary_diag_failure, for the cause of a response that is aborted after its head was sent. */
+ARY_COLD void ary_diag_cut_off(enum ary_diag_level level, const char *event,
+			       const struct ary_error *err);
+
+/* Makes ary_diag_cut_off call TAKE instead, on any thread. For a process that is its own client.
+ * Call this before threads start. */
+void ary_diag_divert_cut_offs(void (*take)(const struct ary_error *err));
+
 enum { ARY_DIAG_QUOTED_BYTES = 512 };
 
 /* Quotes TEXT for a log message into OUT: in double quotes, with \xNN for quotes, backslashes,

@@ -166,7 +166,7 @@ static bool read_part(struct held *held, bool may_block, struct ary_span target)
 		return false;
 	held->is_part_lost = status != ARY_OK;
 	if (held->is_part_lost)
-		ary_diag_failure(ARY_DIAG_ERROR, "value_cut_off", &err);
+		ary_diag_cut_off(ARY_DIAG_ERROR, "value_cut_off", &err);
 	return true;
 }
 

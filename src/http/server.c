@@ -53,6 +53,7 @@ static enum ary_status start_loops(struct ary_server *server, struct ary_loop_op
 		.slots = ary_api_watchers(options->api),
 		.flight_bytes = ary_api_flight_bytes(options->api),
 		.reply_timeout_ms = options->server->reply_timeout_ms,
+		.is_inner = ary_api_is_inner(options->api),
 		.is_behind_tls = options->server->credentials != NULL,
 	};
 	enum ary_status status = ary_watchers_start(&watchers, &server->watchers, err);

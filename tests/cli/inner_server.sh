@@ -39,8 +39,12 @@ long=$(printf '\1%.0s' {1..1024})
 expect 0 set "$long" 1
 expect 0 list --prefix "$long" --contains "$long"
 assert_stdout "$long\\n"
-expect 2 set "$(printf 'k%.0s' {1..100000})" v
+overlong=$(printf 'k%.0s' {1..100000})
+expect 2 set "$overlong" v
 assert_stderr '100000 bytes'
+expect 0 get --versions "$overlong"
+assert_stdout ''
+expect 1 get --at 1 "$overlong"
 
 keys=()
 for number in {1..1000}; do keys+=("a/key/with/a/name/of/some/length/$number"); done
@@ -57,6 +61,28 @@ for type in 'multipart/form-data; boundary=b' application/x-www-form-urlencoded;
 	expect 0 stat form
 	check "the type $type stays" grep -qxF "type $type" out
 done
+
+# ---- Errors have the store's own words ----
+
+expect 0 import lines --dir damaged
+head -c 3000000 /dev/zero >zeros
+"$aryavarth" set --dir damaged --rotate-bytes 1MiB --checkpoint-bytes-min 1 zeros - <zeros
+sed -i 's|length/500","value":"v"|length/500","value":"w"|' damaged/logs/0.log
+# on_damage ARGUMENT...: the command meets the damage, which the SNAPSHOT has hidden so far.
+on_damage() {
+	rm -rf copy
+	cp -Rp damaged copy
+	expect 3 --dir copy "$@"
+	assert_stderr '0.log.* offset'
+	check "$1 speaks of no server" fails grep -E 'server|transfer|_cut_off' err
+}
+on_damage list --values a/
+equals "the intact values" "$(wc -l <out)" 999
+assert_stderr 'length/500$'
+on_damage list --values --limit 600 a/
+equals "the intact values within the limit" "$(wc -l <out)" 599
+on_damage export --changes
+on_damage compact --full
 
 if unshare --map-root-user --net true 2>/dev/null; then
 	check "a command needs no loopback" unshare --map-root-user --net "$aryavarth" set alone 1

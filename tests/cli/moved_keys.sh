@@ -59,4 +59,8 @@ store_option=--dir=$work/storea
 refused 'get p/here p/away/n' 'rm --prefix p/' 'rm --all' 'stat p/away/n' 'incr p/away/n' \
 	'expire p/away/n 1h' 'rm --dry-run p/away/n' 'rm --dry-run --prefix p/'
 expect 0 get "$store_option" p/here
+expect 3 run "$store_option" p/away/ -- true
+assert_stderr 'other shards may own'
+expect 0 export "$store_option" --changes --prefix p/away/
+assert_stderr 'other shards may own'
 finish

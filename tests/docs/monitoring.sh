@@ -52,10 +52,10 @@ compare reference/METRICS.md Metrics 30
 sed -n 's/^ *- alert: //p' "$top/examples/monitoring/monitoring-rules.yaml" >"$work/names"
 compare operate/MONITORING.md Alerts 10
 
-# The event is the second argument of ary_diag and ary_diag_failure. Three callers pass on a name
+# The event is the second argument of ary_diag and its variants. Three callers pass on a name
 # that they were given: fail() of serve, the file watcher, and warn() of the copies of JWK sets. The
 # access log writes its own lines.
-grep -oE 'ary_diag(_failure)?\([^,]*,[^,]*,' "$work/sources" >"$work/calls"
+grep -oE 'ary_diag(_failure|_cut_off)?\([^,]*,[^,]*,' "$work/sources" >"$work/calls"
 check "a new caller logs an event that is no literal; teach this test to find its names" \
 	[ "$(count -v '"' "$work/calls")" -eq 3 ]
 {

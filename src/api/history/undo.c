@@ -296,7 +296,7 @@ static bool take_chunk(void *context, struct ary_buf *out, bool *is_end_out)
 		return false;
 	if (is_ready && err->status != ARY_OK) {
 		/* History is dropped by design, and damage has a log message of its own. */
-		ary_diag_failure(err->status == ARY_FORGOTTEN ? ARY_DIAG_WARN : ARY_DIAG_ERROR,
+		ary_diag_cut_off(err->status == ARY_FORGOTTEN ? ARY_DIAG_WARN : ARY_DIAG_ERROR,
 				 "past_cut_off", err);
 		return false;
 	}

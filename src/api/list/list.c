@@ -298,7 +298,7 @@ static bool next_chunk(void *context, struct ary_buf *out, bool *is_end_out)
 	    !stream->is_end)
 		status = turn_page(stream, &err);
 	if (status != ARY_OK)
-		ary_diag_failure(ARY_DIAG_ERROR, "list_cut_off", &err);
+		ary_diag_cut_off(ARY_DIAG_ERROR, "list_cut_off", &err);
 	return status == ARY_OK && !has_client_left(stream, out);
 }
 

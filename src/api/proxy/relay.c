@@ -45,7 +45,7 @@ static bool take_part(void *context, struct ary_buf *out, bool *is_end_out)
 		return false;
 	if (outgoing->error.status != ARY_OK) {
 		if (outgoing->error.status != ARY_CANCELLED)
-			ary_diag_failure(ARY_DIAG_WARN, "reply_cut_off", &outgoing->error);
+			ary_diag_cut_off(ARY_DIAG_WARN, "reply_cut_off", &outgoing->error);
 		return false;
 	}
 	*out = outgoing->body;

@@ -2,6 +2,7 @@
 #include "app/client/history_lines.h"
 
 #include "api/history/point_in_time.h"
+#include "app/client/inner_server.h"
 #include "app/options/console.h"
 
 enum ary_exit ary_history_lines_parse_at(const struct ary_config *config,
@@ -25,8 +26,10 @@ enum ary_exit ary_history_lines_read(const struct ary_config *config, bool is_un
 		.when = ary_bytes_of(config->at),
 	};
 	struct ary_point_in_time when;
-	enum ary_exit code = ary_history_lines_parse_at(config, &when);
+	enum ary_exit code = ary_inner_server_start(config, ARY_LOCAL_READ);
 
+	if (code == ARY_EXIT_OK)
+		code = ary_history_lines_parse_at(config, &when);
 	return code == ARY_EXIT_OK
 		       ? ary_change_stream_read(config, &query, visit, context, mark_out)
 		       : code;

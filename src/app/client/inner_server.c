@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 #include "app/client/inner_server.h"
 
+#include <stdatomic.h>
 #include <string.h>
 
 #include "app/options/console.h"
+#include "base/diag.h"
 #include "http/server.h"
 
 enum {
@@ -24,6 +26,29 @@ static struct {
 	struct ary_server *server;
 } inner;
 
+/* The first cause for which the server has aborted a response. */
+static struct {
+	atomic_flag is_claimed;
+	atomic_bool is_known;
+	struct ary_error err;
+} cut_off = {.is_claimed = ATOMIC_FLAG_INIT};
+
+static void note_cut_off(const struct ary_error *err)
+{
+	if (atomic_flag_test_and_set(&cut_off.is_claimed))
+		return;
+	cut_off.err = *err;
+	atomic_store(&cut_off.is_known, true);
+}
+
+static enum ary_status explain(struct ary_error *err)
+{
+	if (atomic_load(&cut_off.is_known))
+		return ary_fail(err, cut_off.err.status, "%s", cut_off.err.text);
+	return ary_fail(err, ARY_IO,
+			"this process has too few open files or too little memory for the store");
+}
+
 static enum ary_status serve(const struct ary_config *config, struct ary_error *err)
 {
 	uint64_t named_bytes = strlen(config->argument_count > 0 ? config->arguments[0] : "") +
@@ -43,6 +68,7 @@ static enum ary_status serve(const struct ary_config *config, struct ary_error *
 		.key_bytes_max = STORED_KEY_BYTES_MAX,
 	};
 
+	ary_diag_divert_cut_offs(note_cut_off);
 	inner.api = ary_api_create(&(struct ary_api_options){
 		.env = ary_env_posix(),
 		.key_bytes_max = UINT32_MAX,
@@ -93,6 +119,7 @@ enum ary_exit ary_inner_server_reach(const struct ary_config *config, enum ary_l
 		return ary_complain(ARY_EXIT_STORE, "%s", err.text);
 	out->direct = is_inner;
 	out->connect = is_inner ? connect_inner : NULL;
+	out->explain = is_inner ? explain : NULL;
 	return ARY_EXIT_OK;
 }
 

@@ -181,6 +181,7 @@ struct listing {
 	struct ary_connection *remote;
 	struct ary_buf next;
 	uint64_t keys;
+	bool has_gap; /* a key was left out */
 	ary_store_visit visit;
 	void *context;
 };
@@ -194,17 +195,17 @@ static bool count_key(void *context, struct ary_bytes key, uint64_t seq)
 }
 
 static enum ary_status list_page(const struct ary_config *config, struct listing *listing,
-				 uint64_t limit, struct ary_error *err)
+				 uint64_t limit, bool with_values, struct ary_error *err)
 {
 	struct ary_connection *remote = listing->remote;
 	struct ary_transfer_request request = {
 		.method = ARY_GET,
 		.fields = {"Accept: application/x-ndjson",
-			   config->values ? NULL : "Prefer: keys-only"},
+			   with_values ? NULL : "Prefer: keys-only"},
 	};
 	enum ary_status status;
 
-	if (config->values)
+	if (with_values)
 		ary_connection_add(remote, "include",
 				   ary_bytes_of(config->json ? "meta,value" : "value"));
 	ary_connection_add_number(remote, "limit", (int64_t)limit);
@@ -222,6 +223,40 @@ static enum ary_status list_page(const struct ary_config *config, struct listing
 				    err);
 }
 
+static bool name_key(void *context, struct ary_bytes key, uint64_t seq)
+{
+	(void)seq;
+	ary_console_name(((const struct ary_error *)context)->text, key);
+	return true;
+}
+
+/* Reads the next page of at most LIMIT keys. In a directory, a value that cannot be read costs only
+ * its own key: the page is halved until that key is alone, which is then named and left out. */
+static enum ary_status next_page(const struct ary_config *config, struct listing *listing,
+				 uint64_t limit, struct ary_error *err)
+{
+	enum ary_status status;
+
+	for (;; limit /= 2) {
+		status = list_page(config, listing, limit, config->values, err);
+		if (config->on_server || !config->values || listing->remote->transfer.status != 500)
+			return status;
+		if (limit == 1)
+			break;
+	}
+	struct ary_error cause = *err;
+	struct listing naming = *listing;
+
+	naming.visit = name_key;
+	naming.context = &cause;
+	status = list_page(config, &naming, 1, false, err);
+	listing->next = naming.next;
+	listing->keys = naming.keys;
+	listing->remote->page.size = 0;
+	listing->has_gap = true;
+	return status;
+}
+
 enum ary_exit ary_remote_list(const struct ary_config *config, ary_store_visit visit,
 			      bool (*end_page)(void *context, struct ary_bytes lines),
 			      void *context)
@@ -236,13 +271,15 @@ enum ary_exit ary_remote_list(const struct ary_config *config, ary_store_visit v
 	if (code != ARY_EXIT_OK)
 		return code;
 	do {
-		status = list_page(config, &listing, left < PAGE_KEYS ? left : PAGE_KEYS, &err);
+		status = next_page(config, &listing, left < PAGE_KEYS ? left : PAGE_KEYS, &err);
 		left -= listing.keys < left ? listing.keys : left;
 	} while (status == ARY_OK &&
 		 (end_page == NULL || end_page(context, ary_buf_view(&remote.page))) &&
 		 listing.next.size > 0 && left > 0);
 	if (status != ARY_OK && status != ARY_CANCELLED)
 		code = report_failed_read(&remote, feature_of_read(config), &err);
+	else if (listing.has_gap)
+		code = ARY_EXIT_STORE;
 	ary_buf_release(&listing.next);
 	ary_connection_close(&remote);
 	return code;

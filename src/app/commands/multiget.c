@@ -166,6 +166,7 @@ static enum ary_exit look_up(const struct ary_config *config, bool with_value, p
 		code = ary_local_refuse_moved(ary_inner_server_store(), lookup->keys[i]);
 	if (code == ARY_EXIT_OK)
 		code = ary_remote_multiget(config, with_value, &lookup->page);
+	code = ary_inner_server_stop(code);
 	if (code == ARY_EXIT_OK)
 		code = split_page(lookup);
 	if (code == ARY_EXIT_OK)

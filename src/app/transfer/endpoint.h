@@ -26,9 +26,11 @@ struct ary_endpoint {
 	/* The command can do without a reply. So even a sole address gets pings, and one that is
 	 * known to be frozen gets no request. */
 	bool is_optional;
-	/* Returns a connected socket, or -1. With this, the address is not used, and an error has
-	 * only the store's own words. NULL: libcurl connects. */
+	/* NULL unless the server is in this process. `connect` returns a connected socket, or -1.
+	 * `explain` fills ERR for a request without a whole reply. The address is not used, and an
+	 * error has only the store's own words. */
 	int (*connect)(void);
+	enum ary_status (*explain)(struct ary_error *err);
 };
 
 /* Initializes libcurl and fills OUT; `direct` is false until the caller sets it. URL is one address

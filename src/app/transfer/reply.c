@@ -32,7 +32,7 @@ bool ary_transfer_is_ours(const struct ary_transfer *transfer)
 {
 	uint64_t number;
 
-	if (read_etag(transfer, &number))
+	if (transfer->server->connect != NULL || read_etag(transfer, &number))
 		return true;
 	/* Aryavarth sends this header with values, and it survives a proxy that strips the ETag. */
 	if (strcmp(ary_transfer_header(transfer, "Content-Security-Policy"), "sandbox") == 0)

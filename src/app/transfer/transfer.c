@@ -482,6 +482,8 @@ static enum ary_status finish(struct ary_transfer *transfer, struct ary_error *e
 	 * completely. */
 	if (code == CURLE_OK || transfer->is_truncated || transfer->status >= 400)
 		status = check_status(transfer, err);
+	else if (transfer->server->explain != NULL)
+		status = transfer->server->explain(err);
 	else
 		status = map_curl_error(transfer, code, err);
 	if (code == CURLE_COULDNT_CONNECT &&

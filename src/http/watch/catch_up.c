@@ -409,7 +409,7 @@ static void finish_catch_up(struct ary_watchers *watchers, struct ary_watcher *w
 static void cut_off(struct ary_watchers *watchers, struct ary_watcher *watcher,
 		    const struct ary_error *err)
 {
-	ary_diag_failure(ARY_DIAG_ERROR, "changes_cut_off", err);
+	ary_diag_cut_off(ARY_DIAG_ERROR, "changes_cut_off", err);
 	ary_watcher_destroy(watchers, watcher, true);
 }
 

@@ -90,7 +90,7 @@ bool ary_topic_has_moved(const struct ary_watchers *watchers, const struct ary_t
 					     : ary_placements_have_one_owner(placements, name));
 
 	ary_placements_release(placements);
-	return has_moved;
+	return has_moved && !watchers->options.is_inner;
 }
 
 /* ---- Requests that wait for a key ---- */

@@ -41,6 +41,7 @@ struct ary_watchers_options {
 	struct ary_budget *slots;
 	struct ary_budget *flight_bytes; /* borrowed until stop; charged for buffered chunks */
 	uint64_t reply_timeout_ms;
+	bool is_inner;	    /* as in the API's options: a moved prefix is read as it is */
 	bool is_behind_tls; /* the sockets are pairs that lead to the TLS terminator */
 };
 
