@@ -129,10 +129,13 @@ def make_templates(site):
     nodes = [filled("plain"), filled("shard"), filled("compacted", "--rotate-bytes", "64KiB"),
              filled("cache", "--cache-bytes", "64MiB"),
              filled("limited", "--max-key-bytes", "4KiB", "--max-value-bytes", "2MiB",
-                    "--history", "0", "--default-ttl", "1d")]
+                    "--history", "0", "--default-ttl", "1d"),
+             # On a full disk, dropping history races with the command's exit.
+             filled("full", "--rotate-bytes", "64KiB", "--history", "0")]
     other = site.node("other").serve()
     site.run("move", "away/", "--server", nodes[1].url, "--to", other.url)
-    site.run("compact", "--server", nodes[2].url)
+    for node in nodes[2], nodes[-1]:
+        site.run("compact", "--server", node.url)
     peers = [next_address() for _ in range(3)]
     members = [site.node(name, "--peers", ",".join(peers), "--peer-address", peer).start()
                for name, peer in zip(("node", "node2", "node3"), peers)]
@@ -316,7 +319,7 @@ class Comparison:
     def play(self, kind, seed, count):
         # On a small disk, a large active segment is sealed before or after the next write.
         source = self.templates.get(kind, self.templates[
-            "compacted" if kind.endswith("full") else "plain"])
+            "full" if kind.endswith("full") else "plain"])
         if kind in ("missing", "empty"):
             source = source.with_name(kind)
             if kind == "empty":
