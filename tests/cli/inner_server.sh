@@ -45,6 +45,8 @@ assert_stderr '100000 bytes'
 expect 0 get --versions "$overlong"
 assert_stdout ''
 expect 1 get --at 1 "$overlong"
+expect 0 set app/A 1
+expect 0 run app/ --optional "$overlong" -- true
 
 keys=()
 for number in {1..1000}; do keys+=("a/key/with/a/name/of/some/length/$number"); done

@@ -6,6 +6,7 @@
 
 #include "app/options/console.h"
 #include "base/diag.h"
+#include "base/number.h"
 #include "http/server.h"
 
 enum {
@@ -49,11 +50,18 @@ static enum ary_status explain(struct ary_error *err)
 			"this process has too few open files or too little memory for the store");
 }
 
+/* Returns a bound for the bytes of the command line that one request names. */
+static uint64_t count_named_bytes(const struct ary_config *config)
+{
+	uint64_t longest = strlen(config->import_prefix);
+
+	for (size_t i = 0; i < config->argument_count; i++)
+		longest = ary_max_u64(longest, strlen(config->arguments[i]));
+	return longest + strlen(config->prefix) + strlen(config->contains) + strlen(config->at);
+}
+
 static enum ary_status serve(const struct ary_config *config, struct ary_error *err)
 {
-	uint64_t named_bytes = strlen(config->argument_count > 0 ? config->arguments[0] : "") +
-			       strlen(config->prefix) + strlen(config->contains) +
-			       strlen(config->at);
 	const struct ary_server_options options = {
 		.loops = 1,
 		.connections_max = CONNECTIONS_MAX,
@@ -62,7 +70,7 @@ static enum ary_status serve(const struct ary_config *config, struct ary_error *
 		.reply_timeout_ms = NEVER_MS,
 		.idle_timeout_ms = NEVER_MS,
 		/* Percent-encoding triples a byte. */
-		.target_bytes_max = 3 * (named_bytes + 2 * STORED_KEY_BYTES_MAX),
+		.target_bytes_max = 3 * (count_named_bytes(config) + 2 * STORED_KEY_BYTES_MAX),
 		.header_bytes_max = HEADER_BYTES_MAX,
 		.header_fields_max = HEADER_FIELDS_MAX,
 		.key_bytes_max = STORED_KEY_BYTES_MAX,
