@@ -70,7 +70,7 @@ static enum ary_status serve(const struct ary_config *config, struct ary_error *
 		.reply_timeout_ms = NEVER_MS,
 		.idle_timeout_ms = NEVER_MS,
 		/* Percent-encoding triples a byte. */
-		.target_bytes_max = 3 * (count_named_bytes(config) + 2 * STORED_KEY_BYTES_MAX),
+		.target_bytes_max = 3 * (count_named_bytes(config) + 2ULL * STORED_KEY_BYTES_MAX),
 		.header_bytes_max = HEADER_BYTES_MAX,
 		.header_fields_max = HEADER_FIELDS_MAX,
 		.key_bytes_max = STORED_KEY_BYTES_MAX,

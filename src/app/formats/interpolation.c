@@ -127,6 +127,7 @@ static enum ary_status refuse_unset(const struct reference *reference, struct ar
 			size, name);
 }
 
+/* NOLINTBEGIN(misc-no-recursion): expand limits the depth */
 static enum ary_status expand(struct ary_scope *scope, struct ary_bytes text, unsigned depth,
 			      struct ary_error *err);
 
@@ -182,6 +183,7 @@ static enum ary_status expand(struct ary_scope *scope, struct ary_bytes text, un
 	}
 	return status;
 }
+/* NOLINTEND(misc-no-recursion) */
 
 enum ary_status ary_scope_expand(struct ary_scope *scope, struct ary_bytes text,
 				 struct ary_error *err)

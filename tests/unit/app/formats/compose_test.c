@@ -45,7 +45,7 @@ static void expect_variables(const char *const *words)
 
 #define READS(...) expect_variables((const char *const[]){__VA_ARGS__, NULL})
 /* SPELLING gives VALUE, where S is set and E is empty. */
-#define EXPANDS(spelling, value) READS("S=s\nE=\nA=" spelling, "S", "s", "E", "", "A", value)
+#define EXPANDS(spelling, value) READS(("S=s\nE=\nA=" spelling), "S", "s", "E", "", "A", value)
 
 static void expect_refused(const char *text, uint64_t line, const char *cause)
 {
@@ -209,6 +209,7 @@ TEST(a_file_ends_at_its_limit)
 }
 
 /* Appends a random part of a value in double quotes to SPELLING, and its meaning to VALUE. */
+/* NOLINTNEXTLINE(misc-no-recursion): DEPTH limits it */
 static void draw_part(struct sim_random *random, unsigned depth, struct ary_buf *spelling,
 		      struct ary_buf *value)
 {
