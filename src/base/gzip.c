@@ -20,8 +20,6 @@ enum {
 	FRAME_WINDOW_BITS_MIN = 10,
 	FRAME_WINDOW_BITS_MAX = 15,
 	DEFLATE_STATE_BYTES = 270 * 1024,
-	/* A shorter text fits into TCP's initial window, so compression saves no round trip. */
-	DEFLATE_BYTES_MIN = 8 * 1024,
 	/* A stored block (RFC 1951 section 3.2.4). */
 	STORED_HEAD_BYTES = 5,
 	STORED_BYTES_MAX = 65535,
@@ -147,7 +145,7 @@ static size_t deflate_within(struct ary_budget *budget, uint8_t *text, size_t si
 {
 	uint64_t bytes = DEFLATE_STATE_BYTES + size;
 
-	if (size < DEFLATE_BYTES_MIN || !ary_pressure_admits(bytes) ||
+	if (size < ARY_GZIP_FRAME_BYTES_MIN || !ary_pressure_admits(bytes) ||
 	    !ary_budget_take_within(budget, bytes, ary_budget_max(budget) / 2))
 		return 0;
 	size_t blocks_bytes = deflate_text(text, size);

@@ -24,6 +24,10 @@ ARY_MUST_CHECK bool ary_gzip(struct ary_bytes bytes, enum ary_gzip_effort effort
  * with a full flush. So a reader decodes a frame as soon as it arrives, several streams can share
  * a frame, and a stream holds no state of zlib between two frames. */
 
+/* A shorter text is stored: it fits into TCP's initial window, so compression saves no round
+ * trip. */
+enum { ARY_GZIP_FRAME_BYTES_MIN = 8 * 1024 };
+
 /* The CRC-32 and the size (modulo 2^32) of a text: of one frame, or of a stream so far. */
 struct ary_gzip_sum {
 	uint32_t crc;

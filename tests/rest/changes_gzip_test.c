@@ -8,7 +8,9 @@
 
 #include "lib/http/changes.h"
 #include "lib/http/wire.h"
+#include "lib/program.h"
 #include "lib/test.h"
+#include "lib/tmpdir.h"
 
 #define GZIP "Accept-Encoding: gzip\r\n"
 #define LINES_IN_GZIP GZIP "Accept: */*;compress=allowed\r\n"
@@ -240,6 +242,26 @@ TEST(watches_get_later_changes_at_once_and_stored_and_a_trailer_at_shutdown)
 	rest_end(rest);
 	for (int i = 0; i < WATCHES; i++)
 		expect_trailer(&streams[i]);
+}
+
+TEST(first_sync_is_compressed_although_the_server_is_slow)
+{
+	char library[TMPDIR_PATH_BYTES];
+	struct tmpdir folder;
+	struct stream stream;
+
+	tmpdir_create(&folder);
+	program_link_preload("wrong_clock", tmpdir_join(&folder, "wrong_clock.so", library));
+	setenv("LD_PRELOAD", library, 1);
+	setenv("WRONG_CLOCK_IS_SLOW", "1", 1);
+	struct rest *rest = start_filled(NULL);
+	unsetenv("LD_PRELOAD");
+	unsetenv("WRONG_CLOCK_IS_SLOW");
+	open_gzip(rest, "/changes", LINES_IN_GZIP, &stream);
+	expect_compressed_first_sync(&stream);
+	expect_trailer(&stream);
+	rest_end(rest);
+	tmpdir_remove(&folder);
 }
 
 TEST(feed_that_is_aborted_has_no_trailer)

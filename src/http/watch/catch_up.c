@@ -316,11 +316,14 @@ static enum fill_result fill_chunk(struct ary_watchers *watchers, struct ary_wat
 {
 	uint64_t end_ms = ary_monotonic_ms(ary_env_posix()) + CHUNK_MS;
 	uint64_t limit = limit_of(watchers, watcher);
+	/* Otherwise a busy server would send chunks that are too short to be compressed. */
+	bool is_compressed = watcher->topic->kind.is_gzip && !watcher->has_had_mark;
+	size_t size_min = watchers->text.size + (is_compressed ? ARY_GZIP_FRAME_BYTES_MIN : 0);
 	struct ary_feed_item item;
 
 	ary_feed_set_limit(watcher->feed, limit);
 	for (unsigned lines = 1; watchers->text.size < CHUNK_BYTES; lines++) {
-		if (lines % LINES_PER_CLOCK_CHECK == 0 &&
+		if (lines % LINES_PER_CLOCK_CHECK == 0 && watchers->text.size >= size_min &&
 		    ary_monotonic_ms(ary_env_posix()) >= end_ms)
 			break;
 		enum ary_status status = ary_feed_next_cached(watcher->feed, &item, err);

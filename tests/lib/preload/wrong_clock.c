@@ -4,7 +4,8 @@
  *   LD_PRELOAD=.../wrong_clock.so WRONG_CLOCK_FILE=FILE PROGRAM...
  *
  * FILE says by how many seconds the wall clock is ahead. It is read at each look, so it can change
- * at any time. The monotonic clock stays right. Limits: only clock_gettime and time are seen.
+ * at any time. The monotonic clock stays right. With WRONG_CLOCK_IS_SLOW, each look at that one
+ * takes 2 ms, as on a busy host. Limits: only clock_gettime and time are seen.
  *
  * libfaketime cannot take its place. It slows the program down, and a killed program leaves files
  * in /dev/shm that make the clock of the next process with that pid late by some milliseconds. */
@@ -32,6 +33,10 @@ static int read_clock(clockid_t clock, struct timespec *out)
 {
 	bool is_wall = clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE;
 	const char *path = is_wall ? getenv("WRONG_CLOCK_FILE") : NULL;
+
+	if (!is_wall && getenv("WRONG_CLOCK_IS_SLOW") != NULL)
+		syscall(SYS_clock_nanosleep, CLOCK_MONOTONIC, 0,
+			&(struct timespec){.tv_nsec = 2000000}, NULL);
 	int result = (int)syscall(SYS_clock_gettime, clock, out);
 
 	if (result == 0 && path != NULL)
