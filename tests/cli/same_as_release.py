@@ -299,6 +299,9 @@ class Comparison:
         is_same = not {"files", "log"} & found.keys() and len(results[0][-1]) == len(results[1][-1])
         if lost_type and KEPT_TYPE.match(lost_type) and status == b"0":
             found.pop("log", None)
+        # The release wrote the Parts of a large value before it checked the precondition.
+        if command == "set" and status == b"1" and b'"cmd":"Part"' in found.get("log", [b""])[0]:
+            del found["log"]
         # A full disk refuses a whole group commit, whose bounds are chance.
         if all(b"No space left on device;" in result[2] for result in results):
             found.pop("log", None)
