@@ -42,8 +42,10 @@ assert_stdout "$long\\n"
 overlong=$(printf 'k%.0s' {1..100000})
 expect 2 set "$overlong" v
 assert_stderr '100000 bytes'
-expect 0 get --versions "$overlong"
-assert_stdout ''
+for key in "$overlong" ''; do
+	expect 0 get --versions "$key"
+	assert_stdout ''
+done
 expect 1 get --at 1 "$overlong"
 expect 0 set app/A 1
 expect 0 run app/ --optional "$overlong" -- true

@@ -83,7 +83,8 @@ enum ary_exit ary_cmd_get(const struct ary_config *config)
 	enum ary_exit code = ary_inner_server_start(config, ARY_LOCAL_READ);
 	if (code == ARY_EXIT_OK && *config->at == '\0')
 		code = ary_local_refuse_moved(ary_inner_server_store(), key);
-	if (code != ARY_EXIT_OK)
+	/* No URL can name the empty key. In a directory, it has no versions, which is no miss. */
+	if (code != ARY_EXIT_OK || (config->versions && key.size == 0 && !config->on_server))
 		return code;
 	return config->versions ? ary_remote_versions(config, key) : ary_remote_get(config, key);
 }
