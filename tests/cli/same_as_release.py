@@ -72,6 +72,12 @@ def normalize(text):
     return text, times
 
 
+def without_segment_bounds(log):
+    """Removes the first and the last line of each segment, and the revisions that they shift."""
+    log = re.sub(rb'(?m)^.*"cmd":"(Seal|Log)".*\n', b"", log)
+    return re.sub(rb'"(seq|upload)":\d+', b"", log)
+
+
 def first_difference(old, new):
     """Returns the first lines of two texts that differ by more than noise, or None."""
     if old == new:
@@ -302,6 +308,11 @@ class Comparison:
         # The release wrote the Parts of a large value before it checked the precondition.
         if command == "set" and status == b"1" and b'"cmd":"Part"' in found.get("log", [b""])[0]:
             del found["log"]
+        # A segment ends between two group commits, whose bounds are chance.
+        if any(b'"cmd":"Seal"' in text for text in found.get("log", [])) and not first_difference(
+                *(without_segment_bounds(result[-1]) for result in results)):
+            del found["log"]
+            found.pop("files", None)
         # A full disk refuses a whole group commit, whose bounds are chance.
         if all(b"No space left on device;" in result[2] for result in results):
             found.pop("log", None)
