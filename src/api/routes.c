@@ -11,6 +11,7 @@
 #include "api/changes/feed.h"
 #include "api/changes/import.h"
 #include "api/changes/remove_ranges.h"
+#include "api/history/log.h"
 #include "api/history/query.h"
 #include "api/history/undo.h"
 #include "api/history/versions.h"
@@ -58,7 +59,8 @@ static const char *const run_parameters[] = {"run", NULL};
 static const char *const lines_parameters[] = {"durability", "move", "restoring", NULL};
 static const char *const changes_parameters[] = {"after", "prefix",	 "follow",	"store",
 						 "undo",  "at",		 "lastEventId", "limit",
-						 "next",  "consistency", "timeline",	NULL};
+						 "next",  "consistency", "timeline",	"diff",
+						 "until", "include",	 "deleted",	NULL};
 static const char *const whoami_parameters[] = {"required", NULL};
 static const char *const history_parameters[] = {"history",	"limit", "next",
 						 "consistency", "fence", NULL};
@@ -66,8 +68,12 @@ static const char *const at_parameters[] = {"at", "history", "consistency", "fen
 static const char *const acquire_parameters[] = {"lock", "renew", "ttl", "durability",
 						 "ID",	 "fence", NULL};
 static const char *const release_parameters[] = {"lock", "durability", "fence", NULL};
-static const char *const undo_parameters[] = {"undo", "prefix",	     "limit",
-					      "next", "consistency", NULL};
+static const char *const undo_parameters[] = {"undo",	     "prefix",	"limit", "next",
+					      "consistency", "deleted", NULL};
+static const char *const diff_parameters[] = {"diff",  "until", "prefix",      "include",
+					      "limit", "next",	"consistency", NULL};
+static const char *const log_parameters[] = {"prefix", "since", "until",       "by", "include",
+					     "limit",  "next",	"consistency", NULL};
 static const char *const state_parameters[] = {"at", "prefix", "consistency", NULL};
 
 /* GET /keys/KEY?history and GET /keys/KEY?at= */
@@ -148,28 +154,23 @@ static const struct ary_action delete_variants[] = {
 	{.selector = NULL},
 };
 
-/* GET /changes?undo= and GET /changes?at= */
+/* A variant of GET /changes that streams from the history. */
+#define FROM_HISTORY(parameter, accepted) \
+	{ \
+		.selector = (parameter), \
+		.permission = ARY_PERMISSION_WRITE, \
+		.scope = ARY_SCOPE_FILTERED, \
+		.reads_first = true, \
+		.parameters = (accepted), \
+		.begin = ary_undo_begin, \
+		.launch = ary_history_request_launch, \
+		.finish = ary_undo_finish, \
+	}
+
 static const struct ary_action changes_variants[] = {
-	{
-		.selector = "undo",
-		.permission = ARY_PERMISSION_WRITE,
-		.scope = ARY_SCOPE_FILTERED,
-		.reads_first = true,
-		.parameters = undo_parameters,
-		.begin = ary_undo_begin,
-		.launch = ary_history_request_launch,
-		.finish = ary_undo_finish,
-	},
-	{
-		.selector = "at",
-		.permission = ARY_PERMISSION_WRITE,
-		.scope = ARY_SCOPE_FILTERED,
-		.reads_first = true,
-		.parameters = state_parameters,
-		.begin = ary_undo_begin,
-		.launch = ary_history_request_launch,
-		.finish = ary_undo_finish,
-	},
+	FROM_HISTORY("undo", undo_parameters),
+	FROM_HISTORY("at", state_parameters),
+	FROM_HISTORY("diff", diff_parameters),
 	{.selector = NULL},
 };
 
@@ -333,163 +334,175 @@ static const struct ary_action remove_variants[] = {
 		.finish = ary_admin_readyz_finish, \
 	}
 
-static const struct ary_route routes[] = {
-	KEY(ARY_KEYS_PATH, false),
-	KEY(ARY_KEYS_BASE64_PATH, true),
-	COLLECTION("/keys"),
-	COLLECTION("/keys/"),
+static const struct ary_route routes[] =
 	{
-		.path = "/multiget",
-		.needs_store = true,
-		.sheds_reads = true,
-		.actions = {[ARY_POST] = {.permission = ARY_PERMISSION_GET,
-					  .scope = ARY_SCOPE_NAMED,
-					  .takes_body = true,
-					  .is_read_post = true,
-					  .body_bytes_max = ARY_MULTIGET_BODY_BYTES_MAX,
-					  .reads_first = true,
-					  .parameters = multiget_post_parameters,
-					  .begin = ary_multiget_post}},
-	},
-	{
-		.path = ARY_CHANGES_PATH,
-		.needs_store = true,
-		.actions =
-			{
-				[ARY_GET] = {.permission = ARY_PERMISSION_READ,
-					     .scope = ARY_SCOPE_FILTERED,
-					     .reads_first = true,
-					     .parameters = changes_parameters,
-					     .variants = changes_variants,
-					     .check_selectors = ary_undo_check_selectors,
-					     .check = ary_changes_check,
-					     .begin = ary_changes_get},
-				[ARY_POST] = {.permission = ARY_PERMISSION_WRITE,
-					      .scope = ARY_SCOPE_BODY,
-					      .takes_body = true,
-					      .parameters = lines_parameters,
-					      .check = ary_changes_check_post,
-					      .take = ary_changes_take,
-					      .begin = ary_changes_post,
-					      .launch = ary_changes_launch_post,
-					      .finish = ary_changes_finish_post},
-			},
-	},
-	{
-		.path = "/compact",
-		.needs_store = true,
-		.actions =
-			{
-				[ARY_GET] = {.permission = ARY_PERMISSION_ADMIN,
-					     .parameters = run_parameters,
-					     .begin = ary_admin_compact_progress},
-				[ARY_POST] = {.permission = ARY_PERMISSION_ADMIN,
-					      .parameters = full_parameters,
-					      .check = ary_admin_compact_check,
-					      .begin = ary_admin_compact,
-					      .launch = ary_admin_compact_launch,
-					      .finish = ary_admin_compact_finish},
-				[ARY_DELETE] = {.permission = ARY_PERMISSION_ADMIN,
-						.begin = ary_admin_compact_cancel},
-			},
-	},
-	{
-		.path = "/stats",
-		.needs_store = true,
-		.actions = {REPORT(ARY_PERMISSION_STATS, ary_admin_stats)},
-	},
-	{
-		.path = "/cluster",
-		.actions =
-			{
-				REPORT(ARY_PERMISSION_STATS, ary_admin_cluster),
-				[ARY_POST] = {.permission = ARY_PERMISSION_ADMIN,
-					      .parameters = change_parameters,
-					      .begin = ary_admin_membership,
-					      .launch = ary_admin_membership_launch,
-					      .finish = ary_admin_membership_finish},
-			},
-	},
-	{
-		.path = "/places",
-		.needs_store = true,
-		.actions =
-			{
-				[ARY_GET] = {.permission = ARY_PERMISSION_STATS,
-					     .ignores_query = true,
-					     .reads_first = true,
-					     .begin = ary_placement_get},
-				[ARY_PUT] = {.permission = ARY_PERMISSION_ADMIN,
-					     .takes_body = true,
-					     .body_bytes_max = UINT64_C(1) << 20,
-					     .begin = ary_placement_put,
-					     .launch = ary_placement_launch_put,
-					     .finish = ary_placement_finish_put},
-			},
-	},
-	{
-		.path = "/metrics",
-		.actions = {REPORT(ARY_PERMISSION_STATS, ary_metrics_get)},
-	},
-	{
-		.path = "/whoami",
-		.actions = {[ARY_GET] = {.permission = ARY_PERMISSION_NONE,
-					 .parameters = whoami_parameters,
-					 .begin = ary_whoami_get}},
-	},
-	{
-		.path = "/livez",
-		.is_probe = true,
-		.actions = {REPORT(ARY_PERMISSION_NONE, ary_admin_livez)},
-	},
-	{
-		.path = "/readyz",
-		.is_probe = true,
-		.actions = {READINESS},
-	},
-	{
-		.path = "/healthz",
-		.is_probe = true,
-		.actions = {READINESS},
-	},
-	{
-		.path = "/",
-		.actions = {REPORT(ARY_PERMISSION_NONE, ary_pages_root)},
-	},
-	{
-		.path = "/openapi.yaml",
-		.actions = {REPORT(ARY_PERMISSION_NONE, ary_pages_openapi_yaml)},
-	},
-	{
-		.path = "/openapi.json",
-		.actions = {REPORT(ARY_PERMISSION_NONE, ary_pages_openapi_json)},
-	},
-	{
-		.path = "/docs",
-		.actions = {REPORT(ARY_PERMISSION_NONE, ary_pages_docs)},
-	},
-	{
-		.path = "/browse",
-		.actions = {REPORT(ARY_PERMISSION_NONE, ary_pages_browse)},
-	},
-	{
-		.path = "/style.css",
-		.actions = {REPORT(ARY_PERMISSION_NONE, ary_pages_style)},
-	},
-	{
-		.path = "/aryavarth.js",
-		.allows_any_origin = true,
-		.actions = {REPORT(ARY_PERMISSION_NONE, ary_pages_module)},
-	},
-	{
-		.path = "/problems",
-		.actions = {REPORT(ARY_PERMISSION_NONE, ary_pages_problems)},
-	},
-	{
-		.path = "/problems/",
-		.has_suffix = true,
-		.actions = {REPORT(ARY_PERMISSION_NONE, ary_pages_problem)},
-	},
+		KEY(ARY_KEYS_PATH, false),
+		KEY(ARY_KEYS_BASE64_PATH, true),
+		COLLECTION("/keys"),
+		COLLECTION("/keys/"),
+		{
+			.path = "/multiget",
+			.needs_store = true,
+			.sheds_reads = true,
+			.actions = {[ARY_POST] = {.permission = ARY_PERMISSION_GET,
+						  .scope = ARY_SCOPE_NAMED,
+						  .takes_body = true,
+						  .is_read_post = true,
+						  .body_bytes_max = ARY_MULTIGET_BODY_BYTES_MAX,
+						  .reads_first = true,
+						  .parameters = multiget_post_parameters,
+						  .begin = ary_multiget_post}},
+		},
+		{
+			.path = ARY_CHANGES_PATH,
+			.needs_store = true,
+			.actions =
+				{
+					[ARY_GET] = {.permission = ARY_PERMISSION_READ,
+						     .scope = ARY_SCOPE_FILTERED,
+						     .reads_first = true,
+						     .parameters = changes_parameters,
+						     .variants = changes_variants,
+						     .check_selectors = ary_undo_check_selectors,
+						     .check = ary_changes_check,
+						     .begin = ary_changes_get},
+					[ARY_POST] = {.permission = ARY_PERMISSION_WRITE,
+						      .scope = ARY_SCOPE_BODY,
+						      .takes_body = true,
+						      .parameters = lines_parameters,
+						      .check = ary_changes_check_post,
+						      .take = ary_changes_take,
+						      .begin = ary_changes_post,
+						      .launch = ary_changes_launch_post,
+						      .finish = ary_changes_finish_post},
+				},
+		},
+		{
+			.path = "/history",
+			.needs_store = true,
+			.actions = {[ARY_GET] = {.permission = ARY_PERMISSION_WRITE,
+						 .scope = ARY_SCOPE_FILTERED,
+						 .reads_first = true,
+						 .parameters = log_parameters,
+						 .begin = ary_history_log_begin,
+						 .launch = ary_history_request_launch,
+						 .finish = ary_history_log_finish}},
+		},
+		{
+			.path = "/compact",
+			.needs_store = true,
+			.actions =
+				{
+					[ARY_GET] = {.permission = ARY_PERMISSION_ADMIN,
+						     .parameters = run_parameters,
+						     .begin = ary_admin_compact_progress},
+					[ARY_POST] = {.permission = ARY_PERMISSION_ADMIN,
+						      .parameters = full_parameters,
+						      .check = ary_admin_compact_check,
+						      .begin = ary_admin_compact,
+						      .launch = ary_admin_compact_launch,
+						      .finish = ary_admin_compact_finish},
+					[ARY_DELETE] = {.permission = ARY_PERMISSION_ADMIN,
+							.begin = ary_admin_compact_cancel},
+				},
+		},
+		{
+			.path = "/stats",
+			.needs_store = true,
+			.actions = {REPORT(ARY_PERMISSION_STATS, ary_admin_stats)},
+		},
+		{
+			.path = "/cluster",
+			.actions =
+				{
+					REPORT(ARY_PERMISSION_STATS, ary_admin_cluster),
+					[ARY_POST] = {.permission = ARY_PERMISSION_ADMIN,
+						      .parameters = change_parameters,
+						      .begin = ary_admin_membership,
+						      .launch = ary_admin_membership_launch,
+						      .finish = ary_admin_membership_finish},
+				},
+		},
+		{
+			.path = "/places",
+			.needs_store = true,
+			.actions =
+				{
+					[ARY_GET] = {.permission = ARY_PERMISSION_STATS,
+						     .ignores_query = true,
+						     .reads_first = true,
+						     .begin = ary_placement_get},
+					[ARY_PUT] = {.permission = ARY_PERMISSION_ADMIN,
+						     .takes_body = true,
+						     .body_bytes_max = UINT64_C(1) << 20,
+						     .begin = ary_placement_put,
+						     .launch = ary_placement_launch_put,
+						     .finish = ary_placement_finish_put},
+				},
+		},
+		{
+			.path = "/metrics",
+			.actions = {REPORT(ARY_PERMISSION_STATS, ary_metrics_get)},
+		},
+		{
+			.path = "/whoami",
+			.actions = {[ARY_GET] = {.permission = ARY_PERMISSION_NONE,
+						 .parameters = whoami_parameters,
+						 .begin = ary_whoami_get}},
+		},
+		{
+			.path = "/livez",
+			.is_probe = true,
+			.actions = {REPORT(ARY_PERMISSION_NONE, ary_admin_livez)},
+		},
+		{
+			.path = "/readyz",
+			.is_probe = true,
+			.actions = {READINESS},
+		},
+		{
+			.path = "/healthz",
+			.is_probe = true,
+			.actions = {READINESS},
+		},
+		{
+			.path = "/",
+			.actions = {REPORT(ARY_PERMISSION_NONE, ary_pages_root)},
+		},
+		{
+			.path = "/openapi.yaml",
+			.actions = {REPORT(ARY_PERMISSION_NONE, ary_pages_openapi_yaml)},
+		},
+		{
+			.path = "/openapi.json",
+			.actions = {REPORT(ARY_PERMISSION_NONE, ary_pages_openapi_json)},
+		},
+		{
+			.path = "/docs",
+			.actions = {REPORT(ARY_PERMISSION_NONE, ary_pages_docs)},
+		},
+		{
+			.path = "/browse",
+			.actions = {REPORT(ARY_PERMISSION_NONE, ary_pages_browse)},
+		},
+		{
+			.path = "/style.css",
+			.actions = {REPORT(ARY_PERMISSION_NONE, ary_pages_style)},
+		},
+		{
+			.path = "/aryavarth.js",
+			.allows_any_origin = true,
+			.actions = {REPORT(ARY_PERMISSION_NONE, ary_pages_module)},
+		},
+		{
+			.path = "/problems",
+			.actions = {REPORT(ARY_PERMISSION_NONE, ary_pages_problems)},
+		},
+		{
+			.path = "/problems/",
+			.has_suffix = true,
+			.actions = {REPORT(ARY_PERMISSION_NONE, ary_pages_problem)},
+		},
 };
 
 const struct ary_route_table ary_routes = {

@@ -176,7 +176,8 @@ uint64_t ary_index_count(struct ary_index *index);
  * the expiry queue. Threads: any. */
 uint64_t ary_index_memory_bytes(struct ary_index *index);
 
-/* The visitor of ary_index_scan; KEY is borrowed until it returns. The only index functions that it
+/* The visitor of ary_index_scan; KEY is borrowed until it returns, or in an index with only one
+ * thread until that changes it. The only index functions that the visitor
  * may call are ary_index_get and ary_index_expire. Returns false to end the scan. */
 typedef bool (*ary_index_visit)(void *context, struct ary_bytes key, const struct ary_entry *entry);
 

@@ -76,6 +76,10 @@ struct ary_value {
 	struct ary_buf part_scratch;
 };
 
+/* Fills VALUE from RECORD. RECORD must have been decoded from the buffers of VALUE, because the
+ * fields of VALUE borrow from the same memory. */
+void ary_value_from_record(struct ary_value *value, const struct ary_record *record);
+
 /* The longest value that one record may hold. Longer values are written in parts
  * (store/core/upload.h). */
 #define ARY_VALUE_INLINE_BYTES_MAX (UINT64_C(4) << 20)
@@ -117,6 +121,7 @@ struct ary_scanned {
 	/* Keys examined, including expired ones. Set it to 0 before each call, unless several calls
 	 * are to share one limit of ARY_SCAN_KEYS_MAX. */
 	uint64_t keys;
+	bool wants_expired;  /* set by the caller: visit only the expired keys, not the others */
 	bool is_cut;	     /* the scan stopped at its limit: more keys may follow `last` */
 	struct ary_buf last; /* if `is_cut`: the last key that was looked at */
 	/* While the visitor runs: the index entry of the visited key (see core/listed.h). */

@@ -23,6 +23,13 @@ enum ary_status ary_point_in_time_parse(struct ary_bytes text, uint64_t now_ms,
 		*out = (struct ary_point_in_time){.is_seq = true, .number = number};
 		return ARY_OK;
 	}
+	if (text.size > 0 && text.data[text.size - 1] == '~' &&
+	    parse_revision((struct ary_bytes){text.data, text.size - 1}, &number)) {
+		*out = (struct ary_point_in_time){.is_seq = true,
+						  .number = number,
+						  .is_before = true};
+		return ARY_OK;
+	}
 	bool is_duration = ary_parse_duration(text, 1, &number);
 	/* A bare number such as 1800.0 could be a revision, or seconds. */
 	if (is_duration && ary_byte_is_digit(text.data[text.size - 1]))

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Parses a point in time, as given in requests and on the command line: an age such as "1h30m", an
- * RFC 3339 time, or a revision (plain, or as a quoted ETag). */
+ * RFC 3339 time, or a revision (plain, or as a quoted ETag). "17~" is just before revision 17. */
 #ifndef ARY_API_HISTORY_POINT_IN_TIME_H
 #define ARY_API_HISTORY_POINT_IN_TIME_H
 

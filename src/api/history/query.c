@@ -2,10 +2,12 @@
 #include "api/history/query.h"
 
 #include "api/auth/authorize.h"
+#include "api/auth/tokens.h"
 #include "api/history/point_in_time.h"
 #include "api/message/context.h"
 #include "api/message/problem.h"
 #include "api/message/uri.h"
+#include "api/proxy/placement.h"
 #include "api/rate/subjects.h"
 
 bool ary_history_request_is_abandoned(const struct ary_history_request *request)
@@ -14,12 +16,12 @@ bool ary_history_request_is_abandoned(const struct ary_history_request *request)
 				     ary_monotonic_ms(request->env) - request->launched_ms);
 }
 
-/* The abandon check of a query. Also lets the queued queries send their heartbeats. */
+/* The abandon check of a query. Also yields to the queued queries. */
 static bool is_abandoned(void *context)
 {
 	const struct ary_history_request *request = context;
 
-	ary_history_worker_note_delay(request->store);
+	ary_history_worker_yield(request->store);
 	return ary_history_request_is_abandoned(request);
 }
 
@@ -91,6 +93,43 @@ bool ary_history_request_succeeded(struct ary_api *api, struct ary_call *call)
 	else
 		(void)ary_problem_respond_status(call, request->err.status, &request->err);
 	return false;
+}
+
+bool ary_history_request_keeps_grant(struct ary_call *call, struct ary_grant *grant)
+{
+	struct ary_error err;
+
+	if (!ary_grant_is_revoked(grant))
+		return true;
+	(void)ary_fail(&err, ARY_BUSY, "the permissions of the caller have just changed");
+	(void)ary_problem_respond_status(call, ARY_BUSY, &err);
+	return false;
+}
+
+enum ary_step ary_history_request_route(struct ary_api *api, struct ary_call *call)
+{
+	struct ary_buf storage = {0};
+	struct ary_bytes prefix = {NULL, 0};
+	enum ary_step step = ary_query_text(call, "prefix", &storage, &prefix);
+
+	if (step == ARY_STEP_GO_ON)
+		step = ary_placement_route_prefix(api, call, prefix);
+	ary_buf_release(&storage);
+	return step;
+}
+
+enum ary_step ary_history_request_read_include(struct ary_call *call, bool *with_values_out)
+{
+	struct ary_buf storage = {0};
+	struct ary_bytes text = {NULL, 0};
+	enum ary_step step = ary_query_text(call, "include", &storage, &text);
+
+	*with_values_out = ary_bytes_equal(text, ary_bytes_of("value"));
+	if (step == ARY_STEP_GO_ON && text.size > 0 && !*with_values_out)
+		step = ary_problem_respond(call, ARY_PROBLEM_INVALID_PARAMETER,
+					   "include must be value");
+	ary_buf_release(&storage);
+	return step;
 }
 
 enum ary_step ary_history_request_read_time(struct ary_api *api, struct ary_call *call,

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* History requests: the versions of a key and point-in-time reads (versions.h), and undo (undo.h).
- * This header has what they share.
+/* History requests: the versions of a key and point-in-time reads (versions.h), the log of a prefix
+ * (log.h), and undo and diff (undo.h). This header has what they share.
  *
  * Invariants:
  * - A query may read many segments, so it runs on the history thread (store/history/worker.h) while
@@ -15,7 +15,7 @@
 
 /* The history query of one HTTP request. It must be the first member of the call's `work`. */
 struct ary_history_request {
-	struct ary_history_query query; /* private */
+	struct ary_history_query query; /* private, but for its `length` */
 	struct ary_call *call;
 	struct ary_store *store;
 	struct ary_env *env;
@@ -39,6 +39,17 @@ bool ary_history_request_is_abandoned(const struct ary_history_request *request)
 /* Whether the history query of CALL has succeeded, and the client is still authorized. If not, CALL
  * has an error response. */
 ARY_MUST_CHECK bool ary_history_request_succeeded(struct ary_api *api, struct ary_call *call);
+
+/* Whether GRANT, by which the query of CALL has filtered its keys, still holds. If not, CALL has an
+ * error response. */
+ARY_MUST_CHECK bool ary_history_request_keeps_grant(struct ary_call *call, struct ary_grant *grant);
+
+/* Proxies CALL if another shard owns all keys with its parameter `prefix`. Otherwise returns GO_ON,
+ * or RESPOND after an error. */
+enum ary_step ary_history_request_route(struct ary_api *api, struct ary_call *call);
+
+/* Parses the query parameter `include` of CALL, which can only ask for values. */
+enum ary_step ary_history_request_read_include(struct ary_call *call, bool *with_values_out);
 
 /* Parses the query parameter NAME of CALL as a point in time. */
 enum ary_step ary_history_request_read_time(struct ary_api *api, struct ary_call *call,

@@ -6,11 +6,11 @@
 #include "api/auth/authorize.h"
 #include "api/auth/tokens.h"
 #include "api/history/query.h"
+#include "api/history/version_json.h"
 #include "api/message/context.h"
 #include "api/message/problem.h"
 #include "api/message/response.h"
 #include "api/message/uri.h"
-#include "api/proxy/placement.h"
 #include "api/rate/rate.h"
 #include "base/alloc.h"
 #include "base/diag.h"
@@ -133,13 +133,13 @@ static void request_heartbeat(struct ary_history_query *query)
 		waiter.wake(waiter.context);
 }
 
-/* The abandon check of a stream. Also drives its heartbeats, and those of the queued streams. Once
+/* The abandon check of a stream. Also drives its heartbeats, and yields to queued queries. Once
  * the response has begun, a heartbeat that cannot be sent shows that the client has left. */
 static bool is_abandoned(void *context)
 {
 	struct stream *stream = context;
 
-	ary_history_worker_note_delay(stream->request.store);
+	ary_history_worker_yield(stream->request.store);
 	request_heartbeat(&stream->request.query);
 	ary_mutex_lock(&stream->lock);
 	bool is_parked = stream->waiter.wake == wake_call;
@@ -217,7 +217,6 @@ static void prepare(void *context, void (*wake)(void *wake_context), void *wake_
 	if (needs_chunk) {
 		stream->is_taken = false;
 		query->answer = make_chunk;
-		query->on_delay = request_heartbeat;
 		query->is_continuation = true;
 		ary_history_worker_submit(stream->request.store, query);
 	} else if (!must_wait) {
@@ -312,10 +311,18 @@ static bool take_chunk(void *context, struct ary_buf *out, bool *is_end_out)
 
 enum ary_step ary_undo_check_selectors(struct ary_call *call)
 {
-	if (!ary_query_has(call, "undo") &&
-	    (ary_query_has(call, "limit") || ary_query_has(call, "next")))
-		return ary_problem_respond(call, ARY_PROBLEM_INVALID_PARAMETER,
-					   "limit and next need undo");
+	const bool is_undo = ary_query_has(call, "undo");
+	const bool is_diff = ary_query_has(call, "diff");
+	const char *mistake = NULL;
+
+	if (!is_undo && !is_diff && (ary_query_has(call, "limit") || ary_query_has(call, "next")))
+		mistake = "limit and next need undo or diff";
+	else if (!is_diff && (ary_query_has(call, "until") || ary_query_has(call, "include")))
+		mistake = "until and include need diff";
+	else if (!is_undo && ary_query_has(call, "deleted"))
+		mistake = "deleted needs undo";
+	if (mistake != NULL)
+		return ary_problem_respond(call, ARY_PROBLEM_INVALID_PARAMETER, "%s", mistake);
 	return ARY_STEP_GO_ON;
 }
 
@@ -329,7 +336,7 @@ static bool list_prefixes(const struct ary_prefixes *prefixes, struct ary_buf *o
 	return fits;
 }
 
-/* Opens the stream of changes for an undo or a point-in-time export, and produces the first chunk
+/* Opens the stream of changes for an undo, export or diff, and produces the first chunk
  * of the response. */
 static enum ary_status begin_changes(struct ary_history_request *request,
 				     struct ary_history *history, struct ary_error *err)
@@ -346,19 +353,42 @@ static enum ary_status begin_changes(struct ary_history_request *request,
 	stream->is_producing = true;
 	stream->heartbeat_ms = request->launched_ms + HEARTBEAT_MS;
 	ary_mutex_unlock(&stream->lock);
+	request->query.on_delay = request_heartbeat;
 	return read_changes(stream, err);
+}
+
+/* Reads the kind of the stream, its points in time, and the parameters of only one kind. */
+static enum ary_step read_kind(struct ary_api *api, struct ary_call *call,
+			       struct ary_history_changes_options *options)
+{
+	static const char *const selectors[] = {
+		[ARY_HISTORY_EXPORT] = "at",
+		[ARY_HISTORY_UNDO] = "undo",
+		[ARY_HISTORY_DIFF] = "diff",
+	};
+
+	if (!ary_query_has(call, "at"))
+		options->kind = ary_query_has(call, "undo") ? ARY_HISTORY_UNDO : ARY_HISTORY_DIFF;
+	options->has_until = ary_query_has(call, "until");
+	options->put_diff = ary_version_json_diff;
+	enum ary_step step =
+		ary_history_request_read_time(api, call, selectors[options->kind], &options->when);
+
+	if (step == ARY_STEP_GO_ON && options->has_until)
+		step = ary_history_request_read_time(api, call, "until", &options->until);
+	if (step == ARY_STEP_GO_ON)
+		step = ary_history_request_read_include(call, &options->with_values);
+	return step == ARY_STEP_GO_ON ? ary_query_flag(call, "deleted", &options->only_deleted)
+				      : step;
 }
 
 static enum ary_step read_options(struct ary_api *api, struct ary_call *call, struct stream *stream)
 {
 	struct ary_history_changes_options *options = &stream->options;
-	enum ary_step step;
+	enum ary_step step = read_kind(api, call, options);
 
-	options->is_undo = ary_query_has(call, "undo");
-	step = ary_history_request_read_time(api, call, options->is_undo ? "undo" : "at",
-					     &options->when);
 	if (step == ARY_STEP_GO_ON)
-		step = ary_query_text(call, "prefix", &stream->prefix, &options->prefix);
+		step = ary_query_text(call, "prefix", &stream->prefix, &options->keys.prefix);
 	if (step == ARY_STEP_GO_ON)
 		step = ary_query_text(call, "next", &stream->next, &options->next);
 	options->is_page = ary_query_has(call, "limit");
@@ -367,10 +397,10 @@ static enum ary_step read_options(struct ary_api *api, struct ary_call *call, st
 	if (step != ARY_STEP_GO_ON)
 		return step;
 	/* Copy the prefix, because the response may outlive the request's headers. */
-	if (options->prefix.size > 0 && stream->prefix.size == 0 &&
-	    !ary_buf_append(&stream->prefix, options->prefix))
+	if (options->keys.prefix.size > 0 && stream->prefix.size == 0 &&
+	    !ary_buf_append(&stream->prefix, options->keys.prefix))
 		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
-	options->prefix = ary_buf_view(&stream->prefix);
+	options->keys.prefix = ary_buf_view(&stream->prefix);
 	return step;
 }
 
@@ -390,13 +420,8 @@ static enum ary_step charge(struct ary_api *api, struct ary_call *call, struct s
 
 enum ary_step ary_undo_begin(struct ary_api *api, struct ary_call *call)
 {
-	struct ary_buf storage = {0};
-	struct ary_bytes prefix = {NULL, 0};
-	enum ary_step step = ary_query_text(call, "prefix", &storage, &prefix);
+	enum ary_step step = ary_history_request_route(api, call);
 
-	if (step == ARY_STEP_GO_ON)
-		step = ary_placement_route_prefix(api, call, prefix);
-	ary_buf_release(&storage);
 	if (step != ARY_STEP_GO_ON)
 		return step;
 	struct stream *stream = ary_try_alloc_zeroed(sizeof(*stream));
@@ -407,6 +432,7 @@ enum ary_step ary_undo_begin(struct ary_api *api, struct ary_call *call)
 	ary_mutex_init(&stream->lock);
 	stream->waiter = (struct waiter){wake_call, call};
 	stream->is_gzip = ary_compressor_takes_feed(&api->compressor, call, TYPE_LINES);
+	stream->request.query.length = ARY_HISTORY_LENGTH_STREAM;
 	stream->request.on_end = end_chunk;
 	stream->request.find = begin_changes;
 	stream->options.budget = ary_api_flight_bytes(api);
@@ -416,7 +442,7 @@ enum ary_step ary_undo_begin(struct ary_api *api, struct ary_call *call)
 	stream->options.bytes_min = stream->reservation.bytes_min;
 	if (call->grant != NULL) {
 		stream->grant = ary_grant_ref(call->grant);
-		stream->options.only = &stream->grant->keys[ARY_PERMISSION_WRITE];
+		stream->options.keys.only = &stream->grant->keys[ARY_PERMISSION_WRITE];
 	}
 	step = read_options(api, call, stream);
 	if (step == ARY_STEP_GO_ON)
@@ -428,18 +454,14 @@ void ary_undo_finish(struct ary_api *api, struct ary_call *call)
 {
 	struct stream *stream = call->work;
 	struct ary_response *response = &call->response;
-	struct ary_error err;
 	struct ary_buf body = {0};
 	bool is_ready = !is_pending(stream);
 
 	if (is_ready ? !ary_history_request_succeeded(api, call)
 		     : ary_access_recheck(api, call) != ARY_STEP_GO_ON)
 		return;
-	if (ary_grant_is_revoked(stream->grant)) {
-		(void)ary_fail(&err, ARY_BUSY, "the permissions of the caller have just changed");
-		(void)ary_problem_respond_status(call, ARY_BUSY, &err);
+	if (!ary_history_request_keeps_grant(call, stream->grant))
 		return;
-	}
 	if (!take_beginning(stream, is_ready, &body)) {
 		ary_buf_release(&body);
 		(void)ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);

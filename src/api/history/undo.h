@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Undo: GET /changes?undo=TIME streams the changes that would restore the state at TIME. GET
- * /changes?at=TIME streams that whole state. Backpressure: the history thread produces the next
+ * /changes?at=TIME streams that whole state, and GET /changes?diff=TIME what differs from it.
+ * Backpressure: the history thread produces the next
  * chunk of the body only when the client has taken the previous one.
  *
  * Heartbeats: a chunk may take minutes. Meanwhile the history thread wakes the event loop now and
@@ -18,11 +19,11 @@
  * percent-encoded, and separated by commas. */
 #define ARY_UNDO_EXCEPT_HEADER "Aryavarth-History-Except"
 
-/* Refuses CALL, a GET of /changes, if it has `?limit` or `?next` but no `?undo`. Returns RESPOND
+/* Refuses CALL, a GET of /changes, if it has a parameter of `?undo` or `?diff` without that. Returns RESPOND
  * then, and GO_ON otherwise. */
 enum ary_step ary_undo_check_selectors(struct ary_call *call);
 
-/* Handlers of both `?undo=` and `?at=`; see struct ary_action. */
+/* Handlers of `?undo=`, `?at=` and `?diff=`; see struct ary_action. */
 enum ary_step ary_undo_begin(struct ary_api *api, struct ary_call *call);
 void ary_undo_finish(struct ary_api *api, struct ary_call *call);
 

@@ -5,11 +5,10 @@
 #include <stdlib.h>
 
 #include "api/history/query.h"
+#include "api/history/version_json.h"
 #include "api/keys/kv.h"
-#include "api/keys/value_headers.h"
 #include "api/list/list_query.h"
 #include "api/lock/lock.h"
-#include "api/message/date.h"
 #include "api/message/problem.h"
 #include "api/message/response.h"
 #include "api/message/uri.h"
@@ -34,37 +33,15 @@ static void free_version_list(void *work)
 	free(list);
 }
 
-static const char *name_of(enum ary_op op)
-{
-	if (op == ARY_OP_SET)
-		return "Set";
-	return op == ARY_OP_RM ? "Rm" : "Expire";
-}
-
-/* Appends RECORD, a version of a key, as a JSON object without the value. */
-static bool append_version(struct ary_buf *out, const struct ary_record *record)
-{
-	const struct ary_value value = {.time_ms = record->time_ms,
-					.attributes = record->attributes};
-	uint64_t size = record->large.count > 0 ? record->large.size : record->value.size;
-
-	return ary_buf_printf(out, "{\"seq\":%" PRIu64 ",\"cmd\":\"%s\"", record->seq,
-			      name_of(record->op)) &&
-	       (record->op != ARY_OP_SET || ary_buf_printf(out, ",\"size\":%" PRIu64, size)) &&
-	       ary_value_headers_append(out, &value) &&
-	       (record->by.size == 0 || (ary_buf_append(out, ary_bytes_of(",")) &&
-					 ary_json_string_append_member(out, "by", record->by))) &&
-	       ary_buf_append(out, ary_bytes_of("}"));
-}
-
 static bool add_version(void *context, const struct ary_record *record)
 {
 	struct version_list *list = context;
 	struct ary_buf *text = &list->text;
 
 	list->last = record->seq;
-	return (text->size == 0 || ary_buf_append(text, ary_bytes_of(","))) &&
-	       append_version(text, record);
+	return ary_buf_append(text, ary_bytes_of(text->size == 0 ? "{" : ",{")) &&
+	       ary_version_json_members(record, false, text) &&
+	       ary_buf_append(text, ary_bytes_of("}"));
 }
 
 static enum ary_status find_versions(struct ary_history_request *request,
@@ -115,18 +92,6 @@ enum ary_step ary_versions_list(struct ary_api *api, struct ary_call *call)
 	return ARY_STEP_PARK;
 }
 
-/* Appends "since": the time at which the retained history begins, or null if the history is
- * complete. */
-static bool append_since(struct ary_buf *out, const struct ary_history_point *since)
-{
-	char date[ARY_DATE_RFC3339_BYTES];
-
-	if (since->seq == 0)
-		return ary_buf_append(out, ary_bytes_of(",\"since\":null"));
-	ary_date_format_rfc3339(ary_min_u64(since->time_ms, ARY_DATE_MS_MAX), date);
-	return ary_buf_printf(out, ",\"since\":\"%s\"", date);
-}
-
 void ary_versions_finish_list(struct ary_api *api, struct ary_call *call)
 {
 	const struct version_list *list = call->work;
@@ -137,7 +102,9 @@ void ary_versions_finish_list(struct ary_api *api, struct ary_call *call)
 		return;
 	fits = ary_buf_append(&text, ary_bytes_of("{")) &&
 	       ary_json_string_append_member(&text, "key", call->key) &&
-	       append_since(&text, &list->request.since) &&
+	       ary_buf_append(&text, ary_bytes_of(",")) &&
+	       ary_version_json_since(list->request.since.seq, list->request.since.time_ms,
+				      &text) &&
 	       ary_buf_append(&text, ary_bytes_of(",\"versions\":[")) &&
 	       ary_buf_append(&text, ary_buf_view(&list->text)) &&
 	       ary_buf_append(&text, ary_bytes_of("],\"next\":"));

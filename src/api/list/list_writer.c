@@ -9,8 +9,6 @@
 #include "log/json_string.h"
 #include "store/core/upload.h"
 
-/* A listing omits the content of values longer than this, and of large values, which are stored as
- * Part records. */
 enum { VALUE_BYTES_MAX = 1024 * 1024 };
 
 static const char *const types[] = {
@@ -67,6 +65,11 @@ static void begin_object(struct ary_list_writer *writer, struct ary_bytes key, u
 	append_number(writer, ",\"seq\":", seq);
 }
 
+bool ary_list_shows_value(const struct ary_value *value)
+{
+	return !ary_value_is_large(value) && value->size <= VALUE_BYTES_MAX;
+}
+
 static void append_object(struct ary_list_writer *writer, struct ary_bytes key,
 			  const struct ary_value *value)
 {
@@ -79,7 +82,7 @@ static void append_object(struct ary_list_writer *writer, struct ary_bytes key,
 		append(writer, ",");
 		note(writer, ary_json_string_append_member(&writer->text, "by", value->by));
 	}
-	if (writer->with_value && !ary_value_is_large(value) && value->size <= VALUE_BYTES_MAX) {
+	if (writer->with_value && ary_list_shows_value(value)) {
 		append(writer, ",");
 		note(writer, ary_json_string_append_member(&writer->text, "value", value->value));
 	}

@@ -33,6 +33,10 @@ struct ary_list_writer {
 /* Returns the format that the Accept header of CALL prefers. */
 enum ary_list_format ary_list_format_of(const struct ary_call *call);
 
+/* Whether `include=value` shows the content of VALUE. It omits that of values above 1 MiB, and of
+ * large values, which are stored as Part records. */
+bool ary_list_shows_value(const struct ary_value *value);
+
 /* Whether WRITER shows more of a key than the index has. */
 bool ary_list_writer_needs_values(const struct ary_list_writer *writer);
 

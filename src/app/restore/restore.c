@@ -356,6 +356,10 @@ enum ary_exit ary_cmd_restore(const struct ary_config *config)
 	if (has_at && ary_point_in_time_parse(ary_bytes_of(config->restore_at),
 					      ary_wall_ms(ary_env_posix()), &at, &err) != ARY_OK)
 		return ary_complain(ARY_EXIT_USAGE, "--at %s", err.text);
+	if (has_at && at.is_before)
+		return ary_complain(ARY_EXIT_USAGE,
+				    "a backup has only some revisions, so --at takes no '~' here; "
+				    "give a time, or a revision before the change");
 	char *path = ary_input_resolve(config->arguments[0]);
 	enum ary_exit code = restore_from(config, path, has_at ? &at : NULL);
 	free(path);

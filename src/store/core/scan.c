@@ -13,6 +13,7 @@ struct scan {
 	struct ary_store *store;
 	ary_store_visit visit;
 	void *context;
+	bool wants_expired; /* skips the other keys instead */
 };
 
 static bool visit_entry(void *context, struct ary_bytes key, const struct ary_entry *entry)
@@ -20,7 +21,8 @@ static bool visit_entry(void *context, struct ary_bytes key, const struct ary_en
 	struct scan *scan = context;
 	/* Skip only ARY_TTL_EXPIRED. After ARY_TTL_SUPERSEDED the key has a newer value, so it is
 	 * still visited. */
-	if (ary_expiry_check_entry(scan->store, key, entry) == ARY_TTL_EXPIRED)
+	if ((ary_expiry_check_entry(scan->store, key, entry) == ARY_TTL_EXPIRED) !=
+	    scan->wants_expired)
 		return true;
 	return scan->visit(scan->context, key, entry->seq);
 }
@@ -93,7 +95,7 @@ enum ary_status ary_store_scan(struct ary_store *store, const struct ary_key_ran
 			       ary_store_visit visit, void *context, struct ary_scanned *scanned)
 {
 	struct bounded_scan bounded = {
-		.scan = {.store = store, .visit = visit, .context = context},
+		.scan = {store, visit, context, scanned->wants_expired},
 		.scanned = scanned,
 		/* Only keys above the default size limit get there before ARY_SCAN_KEYS_MAX. */
 		.key_bytes_max = ary_memory_cap(ARY_MEMORY_SCAN_KEYS),

@@ -331,10 +331,6 @@ ARY_MUST_CHECK enum ary_status ary_store_sync_dir(struct ary_store *store, struc
 /* Returns the format version for new segments of STORE. Threads: any. */
 uint64_t ary_store_version(const struct ary_store *store);
 
-/* Fills VALUE from RECORD. RECORD must have been decoded from the buffers of VALUE, because the
- * fields of VALUE borrow from the same memory. */
-void ary_value_from_record(struct ary_value *value, const struct ary_record *record);
-
 /* Frees the line of a long VALUE whose bytes were decoded to `scratch`. That is more than half of
  * its memory. Does nothing if there is no memory for copies of its short texts. */
 void ary_value_drop_line(struct ary_value *value);

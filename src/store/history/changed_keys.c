@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include "store/history/changed_keys.h"
 
-#include "store/core/scan_prefixes.h"
-#include "store/history/search.h"
+#include "store/core/expiry.h"
+#include "store/store.h"
 
 static void empty(struct ary_changed_keys *keys)
 {
@@ -45,9 +45,7 @@ void ary_changed_keys_release(struct ary_changed_keys *keys)
 
 static bool is_wanted(const struct ary_changed_keys *keys, struct ary_bytes key)
 {
-	return ary_bytes_start_with(key, keys->prefix) &&
-	       ary_store_key_in_prefixes(keys->only, key) &&
-	       (keys->except == NULL || !ary_prefixes_contain(keys->except, key)) &&
+	return (keys->except == NULL || !ary_prefixes_contain(keys->except, key)) &&
 	       ary_bytes_compare(key, ary_buf_view(&keys->from)) >= 0;
 }
 
@@ -145,7 +143,7 @@ static enum ary_status visit_now(void *context, const struct ary_history_line *l
 				 struct ary_error *err)
 {
 	struct ary_changed_keys *keys = context;
-	if (line->record->op == ARY_OP_PART || !is_wanted(keys, line->record->key))
+	if (!is_wanted(keys, line->record->key))
 		return ARY_OK;
 	if (keys->to.size > 0 && ary_bytes_compare(line->record->key, ary_buf_view(&keys->to)) >= 0)
 		return is_set(line->record) ? keep_lowest(&keys->next_set, line->record->key, err)
@@ -172,7 +170,68 @@ static enum ary_status visit_now(void *context, const struct ary_history_line *l
 enum ary_status ary_changed_keys_add(struct ary_changed_keys *keys, struct ary_history_files *files,
 				     uint64_t first, uint64_t last, struct ary_error *err)
 {
-	return ary_history_files_scan_seqs(files, first, last, visit_now, keys, err);
+	return ary_lookup_prefix(files, &keys->wanted, first, last, visit_now, keys, err);
+}
+
+struct expired {
+	struct ary_changed_keys *keys;
+	uint64_t last;
+	struct ary_error *err;
+	enum ary_status status;
+};
+
+/* Treats the value as a tombstone with its own seq, so that it hides no later change. */
+static bool visit_expired(void *context, struct ary_bytes key, uint64_t seq)
+{
+	struct expired *expired = context;
+	const struct ary_record record = {.op = ARY_OP_EXPIRE, .seq = seq, .key = key};
+	if (seq <= expired->last && ary_history_keys_contain(&expired->keys->wanted, key))
+		expired->status = visit_now(expired->keys,
+					    &(struct ary_history_line){.record = &record},
+					    expired->err);
+	return expired->status == ARY_OK;
+}
+
+/* Adds the expired keys that begin with PREFIX. */
+static enum ary_status scan_expired(struct expired *expired, struct ary_history_files *files,
+				    struct ary_bytes prefix)
+{
+	struct ary_scanned scanned = {.is_cut = true, .wants_expired = true};
+	struct ary_buf from = {0};
+	struct ary_buf to = {0};
+	bool fits = ary_bytes_prefix_end(prefix, &to);
+	struct ary_key_range range = {.from = prefix, .to = ary_buf_view(&to)};
+	while (fits && scanned.is_cut && expired->status == ARY_OK) {
+		scanned.keys = 0;
+		fits = ary_store_scan(files->store, &range, visit_expired, expired, &scanned) ==
+		       ARY_OK;
+		from.size = 0;
+		fits = fits && ary_buf_append(&from, ary_buf_view(&scanned.last));
+		range.from = ary_buf_view(&from);
+		range.after = true;
+		if (expired->status == ARY_OK)
+			expired->status = ary_history_files_note_read(files,
+								      scanned.keys * KEY_BYTES,
+								      expired->err);
+	}
+	ary_buf_release(&scanned.last);
+	ary_buf_release(&from);
+	ary_buf_release(&to);
+	return fits ? expired->status
+		    : ary_fail(expired->err, ARY_NO_MEMORY, "no memory for a key");
+}
+
+enum ary_status ary_changed_keys_add_expired(struct ary_changed_keys *keys,
+					     struct ary_history_files *files, struct ary_error *err)
+{
+	struct expired expired = {.keys = keys, .last = files->last, .err = err};
+	struct ary_bytes prefix;
+	enum ary_status status = ARY_OK;
+	if (!ary_expiry_has_expired(files->store))
+		return ARY_OK;
+	for (size_t at = 0; status == ARY_OK && ary_history_keys_next(&keys->wanted, &at, &prefix);)
+		status = scan_expired(&expired, files, prefix);
+	return status;
 }
 
 static enum ary_status visit_then(void *context, const struct ary_history_line *line,
@@ -188,7 +247,7 @@ enum ary_status ary_changed_keys_find_old(struct ary_changed_keys *keys,
 {
 	if (ary_index_count(keys->now) == 0)
 		return ARY_OK;
-	return ary_history_search(files, keys->now, seq, 1, visit_then, keys, err);
+	return ary_lookup_keys(files, &keys->wanted, keys->now, seq, 1, visit_then, keys, err);
 }
 
 enum ary_status ary_changed_keys_next(struct ary_changed_keys *keys, struct ary_buf *key,

@@ -13,12 +13,11 @@
 #include "base/budget.h"
 #include "base/prefix_set.h"
 #include "index/index.h"
-#include "store/history/sources.h"
+#include "store/history/lookup.h"
 
 struct ary_changed_keys {
 	/* Set by the caller. */
-	struct ary_bytes prefix;	   /* borrowed */
-	const struct ary_prefixes *only;   /* prefix filter; borrowed; NULL: all keys */
+	struct ary_history_keys wanted;
 	const struct ary_prefixes *except; /* the keys to skip; borrowed; NULL: none */
 	uint64_t max;
 	uint64_t bytes_max;	   /* of `bytes`; must have room for a key; 0: no limit */
@@ -50,6 +49,12 @@ ARY_MUST_CHECK enum ary_status ary_changed_keys_begin(struct ary_changed_keys *k
 ARY_MUST_CHECK enum ary_status ary_changed_keys_add(struct ary_changed_keys *keys,
 						    struct ary_history_files *files, uint64_t first,
 						    uint64_t last, struct ary_error *err);
+
+/* Adds the keys whose value in FILES has expired, but has no Expire record yet. A read-only store
+ * writes none. Fails as ary_changed_keys_add. */
+ARY_MUST_CHECK enum ary_status ary_changed_keys_add_expired(struct ary_changed_keys *keys,
+							    struct ary_history_files *files,
+							    struct ary_error *err);
 
 /* Finds the version that each key in KEYS had at revision SEQ, and stores it in `keys->then`. Fails
  * with CORRUPT, IO, NO_MEMORY or SHUTDOWN. */

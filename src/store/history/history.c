@@ -12,6 +12,8 @@
 #include "store/core/state.h"
 #include "store/history/history_private.h"
 #include "store/history/jumps.h"
+#include "store/history/lookup.h"
+#include "store/history/newest.h"
 #include "store/history/search.h"
 #include "store/history/value.h"
 #include "store/placement/placement.h"
@@ -70,13 +72,29 @@ enum ary_status ary_history_begin_at(struct ary_history *history, uint64_t seq,
 	return status;
 }
 
-uint64_t ary_history_begin_at_prefix(struct ary_history *history, struct ary_bytes key)
+void ary_history_raise_since(struct ary_history *history, struct ary_horizon horizon)
 {
-	struct ary_horizon horizon = ary_horizons_find(&history->files->archive.horizons, key);
 	if (horizon.seq > history->since.seq)
 		history->since =
 			(struct ary_history_point){.seq = horizon.seq, .time_ms = horizon.time_ms};
+}
+
+uint64_t ary_history_begin_at_prefix(struct ary_history *history, struct ary_bytes key)
+{
+	struct ary_horizon horizon = ary_horizons_find(&history->files->archive.horizons, key);
+	ary_history_raise_since(history, horizon);
 	return horizon.seq;
+}
+
+bool ary_history_is_foreign(struct ary_store *store, const struct ary_placements *placements,
+			    struct ary_bytes key)
+{
+	/* The restore flag is not data, in any store. */
+	if (ary_restoring_is_key(key))
+		return atomic_load(&store->is_restoring);
+	return placements != NULL &&
+	       (ary_placements_find(placements, key)->state != ARY_PLACEMENT_HERE ||
+		ary_bytes_equal(key, ary_bytes_of(ARY_PLACEMENT_KEY)));
 }
 
 enum ary_status ary_history_refuse_excepted(struct ary_error *err)
@@ -110,9 +128,8 @@ static enum ary_status begin_at_restore(struct ary_history *history, uint64_t *s
 	enum ary_status status = ary_history_jumps_find_restore(history->files, &first, err);
 	if (status != ARY_OK)
 		return status;
-	if (first.seq > history->since.seq)
-		history->since =
-			(struct ary_history_point){.seq = first.seq, .time_ms = first.time_ms};
+	ary_history_raise_since(history,
+				(struct ary_horizon){.seq = first.seq, .time_ms = first.time_ms});
 	*seq_out = first.seq;
 	return ARY_OK;
 }
@@ -234,6 +251,32 @@ static enum ary_status resolve_omitted(struct ary_history *history, uint64_t bef
 			at->seq, ary_max_u64(before, archive->since), next.batch);
 }
 
+enum ary_status ary_history_revision(struct ary_history *history,
+				     const struct ary_point_in_time *when, uint64_t *out,
+				     struct ary_error *err)
+{
+	struct ary_history_stamp change;
+	*out = ary_less_u64(when->number, when->is_before ? 1 : 0);
+	if (!when->is_before)
+		return ARY_OK;
+	enum ary_status status = ary_history_search_seq(history->files, *out, &change, err);
+	if (status != ARY_OK || change.batch <= *out)
+		return status;
+	/* A record names only the end of its batch. So the start takes a binary search. */
+	const uint64_t batch = change.batch;
+	uint64_t inside = *out;
+	*out = ary_less_u64(batch, ARY_BATCH_WRITES_MAX);
+	while (status == ARY_OK && *out + 1 < inside) {
+		uint64_t middle = *out + (inside - *out) / 2;
+		status = ary_history_search_seq(history->files, middle, &change, err);
+		if (change.batch == batch)
+			inside = middle;
+		else
+			*out = middle;
+	}
+	return status;
+}
+
 enum ary_status ary_history_resolve(struct ary_history *history,
 				    const struct ary_point_in_time *when,
 				    struct ary_history_point *out, struct ary_error *err)
@@ -244,10 +287,13 @@ enum ary_status ary_history_resolve(struct ary_history *history,
 		return find_time(history, when->number, out, err);
 	if (when->number > files->last)
 		return ary_fail(err, ARY_INVALID, "the latest revision is %" PRIu64, files->last);
-	enum ary_status status = ary_history_search_seq(files, when->number, &change, err);
+	uint64_t seq;
+	enum ary_status status = ary_history_revision(history, when, &seq, err);
 	if (status == ARY_OK)
-		status = ary_history_jumps_check(files, when->number, change.seq, err);
-	struct ary_history_point at = {.seq = ary_max_u64(when->number, change.batch),
+		status = ary_history_search_seq(files, seq, &change, err);
+	if (status == ARY_OK)
+		status = ary_history_jumps_check(files, seq, change.seq, err);
+	struct ary_history_point at = {.seq = ary_max_u64(seq, change.batch),
 				       .time_ms = change.time_ms,
 				       .is_revision = true};
 	if (status == ARY_OK && ary_max_u64(change.seq, change.batch) < at.seq &&
@@ -260,55 +306,9 @@ enum ary_status ary_history_resolve(struct ary_history *history,
 
 /* ---- The versions of one key ---- */
 
-struct version {
-	uint64_t seq;
-	struct ary_location location;
-};
-
-/* Collects the newest versions of a key. `items` has room for twice `wanted`, and the older half is
- * dropped when it is full. */
-struct versions {
-	struct version *items; /* owned */
-	size_t count;
-	size_t wanted;
-};
-
-static int compare(const void *a, const void *b)
-{
-	const struct version *one = a;
-	const struct version *other = b;
-	return one->seq > other->seq ? -1 : one->seq < other->seq;
-}
-
-/* Sorts the versions newest first, and keeps at most `wanted`. A line that is in two files counts
- * once. */
-static void keep_newest(struct versions *versions)
-{
-	size_t kept = 0;
-	if (versions->count > 0)
-		qsort(versions->items, versions->count, sizeof(*versions->items), compare);
-	for (size_t i = 0; i < versions->count && kept < versions->wanted; i++) {
-		if (kept == 0 || versions->items[kept - 1].seq != versions->items[i].seq)
-			versions->items[kept++] = versions->items[i];
-	}
-	versions->count = kept;
-}
-
-static enum ary_status add_version(void *context, const struct ary_history_line *line,
-				   struct ary_error *err)
-{
-	struct versions *versions = context;
-	(void)err;
-	if (versions->count == 2 * versions->wanted)
-		keep_newest(versions);
-	versions->items[versions->count++] =
-		(struct version){.seq = line->record->seq, .location = line->location};
-	return ARY_OK;
-}
-
-/* Finds the newest versions of KEY, up to seq LAST. The caller frees `versions->items`. */
+/* Finds the newest versions of KEY, up to seq LAST. The caller releases VERSIONS. */
 static enum ary_status find_versions(struct ary_history_files *files, struct ary_bytes key,
-				     uint64_t last, struct versions *versions,
+				     uint64_t last, struct ary_newest *versions,
 				     struct ary_error *err)
 {
 	static const struct ary_hash_secret secret;
@@ -319,17 +319,14 @@ static enum ary_status find_versions(struct ary_history_files *files, struct ary
 	struct ary_index *keys = ary_index_create(&secret);
 	struct ary_entry old;
 	bool had;
-	versions->items = ary_try_alloc(2 * versions->wanted * sizeof(*versions->items));
-	enum ary_status status = versions->items != NULL
-					 ? ary_index_put(keys, key, &wanted, &had, &old)
-					 : ARY_NO_MEMORY;
+	enum ary_status status = ary_index_put(keys, key, &wanted, &had, &old);
 	if (status == ARY_OK)
-		status = ary_history_search(files, keys, last, versions->wanted, add_version,
-					    versions, err);
+		status = ary_lookup_keys(files, &(struct ary_history_keys){.prefix = key}, keys,
+					 last, versions->wanted, ary_newest_add, versions, err);
 	else
 		(void)ary_fail(err, status, "no memory for the versions of a key");
 	ary_index_destroy(keys);
-	keep_newest(versions);
+	ary_newest_sort(versions);
 	return status;
 }
 
@@ -337,7 +334,7 @@ enum ary_status ary_history_versions(struct ary_history *history, struct ary_byt
 				     struct ary_history_page *page, ary_history_version_visit visit,
 				     void *context, struct ary_error *err)
 {
-	struct versions versions = {.wanted = page->limit + 1};
+	struct ary_newest versions = {.wanted = page->limit + 1};
 	struct ary_buf line = {0};
 	struct ary_buf scratch = {0};
 	uint64_t migrated_seq;
@@ -365,7 +362,7 @@ enum ary_status ary_history_versions(struct ary_history *history, struct ary_byt
 	page->has_more = versions.count > page->limit;
 	ary_buf_release(&line);
 	ary_buf_release(&scratch);
-	free(versions.items);
+	ary_newest_release(&versions);
 	return status;
 }
 
@@ -391,7 +388,8 @@ static enum ary_status get_current(struct ary_history *history, struct ary_bytes
 
 /* Reads the value of the newest of VERSIONS. NOT_FOUND if there is no version, if it is a
  * tombstone, or if the value had expired at AT. */
-static enum ary_status get_version(struct ary_history_files *files, const struct versions *versions,
+static enum ary_status get_version(struct ary_history_files *files,
+				   const struct ary_newest *versions,
 				   const struct ary_history_point *at, struct ary_value *out,
 				   struct ary_error *err)
 {
@@ -419,13 +417,13 @@ enum ary_status ary_history_read(struct ary_history_files *files, struct ary_byt
 				 const struct ary_history_point *at, struct ary_value *out,
 				 struct ary_error *err)
 {
-	struct versions versions = {.wanted = 1};
+	struct ary_newest versions = {.wanted = 1};
 	enum ary_status status = find_versions(files, key, at->seq, &versions, err);
 	if (status == ARY_OK && at->seq < files->archive.since)
 		status = ary_fail(err, ARY_FORGOTTEN, "a history file was removed meanwhile");
 	if (status == ARY_OK)
 		status = get_version(files, &versions, at, out, err);
-	free(versions.items);
+	ary_newest_release(&versions);
 	return status;
 }
 
@@ -434,7 +432,7 @@ enum ary_status ary_history_check_restored(struct ary_history *history,
 					   struct ary_error *err)
 {
 	const struct ary_bytes key = ary_bytes_of(ARY_RESTORING_KEY);
-	struct versions last = {.wanted = 1};
+	struct ary_newest last = {.wanted = 1};
 	struct ary_value value = {.seq = 0};
 	/* A seq jump precedes the flag, so most stores need no search. */
 	if (at->seq < ARY_SEQ_JUMP_MIN)
@@ -449,7 +447,7 @@ enum ary_status ary_history_check_restored(struct ary_history *history,
 	status = find_versions(history->files, key, history->files->last, &last, err);
 	if (status == ARY_OK && last.count > 0)
 		status = ary_history_begin_at(history, last.items[0].seq, err);
-	free(last.items);
+	ary_newest_release(&last);
 	if (status != ARY_OK)
 		return status;
 	return ary_fail(err, ARY_FORGOTTEN,
@@ -461,7 +459,7 @@ enum ary_status ary_history_check_restored(struct ary_history *history,
 static enum ary_status check_ambiguity(struct ary_history *history, struct ary_bytes key,
 				       const struct ary_history_point *at, struct ary_error *err)
 {
-	struct versions versions = {.wanted = 1};
+	struct ary_newest versions = {.wanted = 1};
 	if (at->ambiguous_seq == 0)
 		return ARY_OK;
 	enum ary_status status = find_versions(history->files, key, at->seq, &versions, err);
@@ -469,7 +467,7 @@ static enum ary_status check_ambiguity(struct ary_history *history, struct ary_b
 	    (at->ambiguous_seq <= ary_history_since(history).seq ||
 	     (versions.count > 0 && versions.items[0].seq >= at->ambiguous_seq)))
 		status = ary_history_refuse_ambiguous(history, at, err);
-	free(versions.items);
+	ary_newest_release(&versions);
 	return status;
 }
 
@@ -478,13 +476,13 @@ static enum ary_status check_ambiguity(struct ary_history *history, struct ary_b
 static enum ary_status check_excepted(struct ary_history *history, struct ary_bytes key,
 				      const struct ary_history_point *at, struct ary_error *err)
 {
-	struct versions versions = {.wanted = 1};
+	struct ary_newest versions = {.wanted = 1};
 	if (!at->is_revision)
 		return ary_history_refuse_excepted(err);
 	enum ary_status status = find_versions(history->files, key, at->seq, &versions, err);
 	if (status == ARY_OK && (versions.count == 0 || versions.items[0].seq != at->seq))
 		status = ary_history_refuse_excepted(err);
-	free(versions.items);
+	ary_newest_release(&versions);
 	return status;
 }
 

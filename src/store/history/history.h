@@ -30,6 +30,7 @@ struct ary_history;
 struct ary_point_in_time {
 	bool is_seq;
 	uint64_t number; /* a seq, or milliseconds since 1970 */
+	bool is_before;	 /* with `is_seq`: just before that revision, and before its batch */
 };
 
 /* A resolved point in time: the state at revision `seq`. Values that expire by `time_ms` count as

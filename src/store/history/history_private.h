@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: MIT */
-/* The history reader's internals, shared by history.c, undo.c and jumps.c. */
+/* The history reader's internals, shared by the files of this folder. */
 #ifndef ARY_STORE_HISTORY_HISTORY_PRIVATE_H
 #define ARY_STORE_HISTORY_HISTORY_PRIVATE_H
 
 #include "store/history/history.h"
 #include "store/history/sources.h"
+
+struct ary_placements;
 
 struct ary_history {
 	struct ary_store *store;
@@ -13,6 +15,21 @@ struct ary_history {
 	 * archive's horizon */
 	struct ary_history_point since;
 };
+
+/* Raises the horizon of HISTORY to that of HORIZON, if that is later. */
+void ary_history_raise_since(struct ary_history *history, struct ary_horizon horizon);
+
+/* Sets *OUT to the seq that the revision WHEN names, without a check that the store has had it.
+ * Fails as ary_history_search_seq. */
+ARY_MUST_CHECK enum ary_status ary_history_revision(struct ary_history *history,
+						    const struct ary_point_in_time *when,
+						    uint64_t *out, struct ary_error *err);
+
+/* Whether a query for a prefix leaves KEY out: by PLACEMENTS another shard owns KEY, or KEY holds
+ * the placement map or the restore flag. An undo does not reverse a migration, nor the changes that
+ * the migration made to the migrated keys. */
+bool ary_history_is_foreign(struct ary_store *store, const struct ary_placements *placements,
+			    struct ary_bytes key);
 
 /* Raises the horizon of HISTORY to SEQ, the seq at which the queried keys migrated here from
  * another shard. This shard does not have their earlier history. Pass 0 if they did not migrate.

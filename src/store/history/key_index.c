@@ -6,101 +6,20 @@
 
 #include "base/alloc.h"
 #include "base/hash.h"
-#include "base/memory/memory.h"
 #include "base/number.h"
 #include "log/filename.h"
 #include "store/archive/table.h"
 #include "store/core/state.h"
 
-/* The ASCII text "ary-keys", read as a big-endian number. */
-static const uint64_t MAGIC = 0x6172792d6b657973;
+/* The ASCII text "ary-key2", read as a big-endian number. Key indexes of another format, such as
+ * the hash tables of 0.5.0, count as invalid, and are built again. */
+static const uint64_t MAGIC = 0x6172792d6b657932;
 
 /* The fingerprint that identifies an indexed file is a hash of at most this many bytes of a line.
  * These bytes include the line's seq and time. */
 enum { FINGERPRINT_BYTES = 512 };
 
-/* Radix sort of 64-bit numbers, in six passes of DIGIT_BITS bits each. For fewer than
- * RADIX_COUNT_MIN numbers, qsort is faster. */
-enum { DIGIT_BITS = 11, DIGITS = 1 << DIGIT_BITS, RADIX_COUNT_MIN = 512 };
-
 static const struct ary_hash_secret secret;
-
-uint64_t ary_key_index_hash(struct ary_bytes key)
-{
-	return ary_hash(&secret, key);
-}
-
-static int compare(const void *a, const void *b)
-{
-	const uint64_t *one = a;
-	const uint64_t *other = b;
-	return *one < *other ? -1 : *one > *other;
-}
-
-/* Copies FROM to TO, stably sorted by the digit at bit SHIFT. */
-static void sort_by_digit(const uint64_t *from, uint64_t *to, size_t count, unsigned shift)
-{
-	size_t positions[DIGITS] = {0};
-	size_t position = 0;
-	for (size_t i = 0; i < count; i++)
-		positions[(from[i] >> shift) % DIGITS]++;
-	for (size_t digit = 0; digit < DIGITS; digit++) {
-		size_t digit_count = positions[digit];
-		positions[digit] = position;
-		position += digit_count;
-	}
-	for (size_t i = 0; i < count; i++)
-		to[positions[(from[i] >> shift) % DIGITS]++] = from[i];
-}
-
-/* LSD radix sort, whose time does not depend on how many lines have the same key. qsort is only the
- * fallback: with it, sorting takes half of the time to index a block. */
-static void sort_with_copy(uint64_t *numbers, size_t count)
-{
-	uint64_t *copy = count >= RADIX_COUNT_MIN ? ary_try_alloc(count * sizeof(*copy)) : NULL;
-	if (copy == NULL) {
-		if (count > 0)
-			qsort(numbers, count, sizeof(*numbers), compare);
-		return;
-	}
-	for (unsigned shift = 0; shift < 64; shift += 2 * DIGIT_BITS) {
-		sort_by_digit(numbers, copy, count, shift);
-		sort_by_digit(copy, numbers, count, shift + DIGIT_BITS);
-	}
-	free(copy);
-}
-
-/* Moves the NUMBERS that lack BIT to the front, and returns how many they are. */
-static size_t partition(uint64_t *numbers, size_t count, uint64_t bit)
-{
-	size_t lower = 0;
-	for (size_t i = 0; i < count; i++) {
-		uint64_t number = numbers[i];
-		numbers[i] = numbers[lower];
-		numbers[lower] = number;
-		lower += (number & bit) == 0;
-	}
-	return lower;
-}
-
-/* Binary MSD radix sort of NUMBERS, which are equal above BIT. It splits them in place until there
- * is memory for the copy of a part. Calls nest at most 65 deep. */
-/* NOLINTNEXTLINE(misc-no-recursion): no deeper than that */
-static void sort_from_bit(uint64_t *numbers, size_t count, uint64_t bit)
-{
-	if (count * sizeof(*numbers) <= ary_memory_cap(ARY_MEMORY_KEY_INDEX)) {
-		sort_with_copy(numbers, count);
-	} else if (bit != 0) {
-		size_t lower = partition(numbers, count, bit);
-		sort_from_bit(numbers, lower, bit >> 1);
-		sort_from_bit(numbers + lower, count - lower, bit >> 1);
-	}
-}
-
-void ary_key_index_sort(uint64_t *numbers, size_t count)
-{
-	sort_from_bit(numbers, count, UINT64_C(1) << 63);
-}
 
 /* ---- Headers ---- */
 
@@ -170,11 +89,10 @@ static bool add_block(struct ary_key_index *key_index, const struct ary_key_inde
 	if (blocks == NULL)
 		return false;
 	key_index->blocks = blocks;
-	blocks[key_index->count++] = (struct ary_key_index_block){key_index->bytes,
-								  header->time_min, header->last,
-								  header->is_ordered != 0};
-	key_index->bytes += sizeof(*header) +
-			    header->buckets[ARY_KEY_INDEX_BUCKETS - 1].end * sizeof(uint64_t);
+	key_index->bytes += sizeof(*header);
+	blocks[key_index->count++] =
+		(struct ary_key_index_block){key_index->bytes, header->summary, header->layout};
+	key_index->bytes += ary_key_table_bytes(&header->layout);
 	key_index->last = header->last;
 	return true;
 }
@@ -229,58 +147,4 @@ void ary_key_index_drop(struct ary_store *store, const struct ary_line_file *fil
 	if (ary_archive_dir(store, false, &dir, NULL) == ARY_OK)
 		(void)ary_dir_unlink_if_there(dir, name, NULL);
 	store->callbacks.wake_compactor(store);
-}
-
-/* ---- Entries ---- */
-
-/* Reads the entries of bucket NUMBER from the table of BLOCK, and verifies their checksum. */
-static enum ary_status read_bucket(struct ary_file *file, const struct ary_key_index_block *block,
-				   uint64_t number, struct ary_key_index_bucket *bucket,
-				   struct ary_error *err)
-{
-	const struct ary_key_index_header *header = &bucket->header;
-	uint64_t first = number > 0 ? header->buckets[number - 1].end : 0;
-	size_t size = (header->buckets[number].end - first) * sizeof(uint64_t);
-	uint64_t offset = block->offset + sizeof(*header) + first * sizeof(uint64_t);
-	size_t got = 0;
-	bucket->entries.size = 0;
-	if (!ary_buf_reserve(&bucket->entries, size + 1))
-		return ary_fail(err, ARY_NO_MEMORY, "no memory for the locations of a key");
-	enum ary_status status =
-		ary_file_read_at(file, offset, bucket->entries.data, size, &got, err);
-	if (status != ARY_OK)
-		return status;
-	if (got < size || ary_crc32c(bucket->entries.data, size) != header->buckets[number].crc)
-		return ary_fail(err, ARY_CORRUPT, "a key index is damaged");
-	bucket->entries.size = size;
-	return ARY_OK;
-}
-
-enum ary_status ary_key_index_find(const struct ary_key_index *key_index, size_t block,
-				   uint64_t hash, struct ary_key_index_bucket *bucket,
-				   struct ary_error *err)
-{
-	const struct ary_key_index_block *wanted = &key_index->blocks[block];
-	uint64_t number = hash >> (64 - ARY_KEY_INDEX_BUCKET_BITS);
-	if (bucket->block != wanted || bucket->number != number) {
-		bool has_header = bucket->block == wanted;
-		bucket->block = NULL;
-		if (!has_header && !read_header(key_index->file, wanted->offset, &bucket->header))
-			return ary_fail(err, ARY_CORRUPT, "a key index is damaged");
-		enum ary_status status = read_bucket(key_index->file, wanted, number, bucket, err);
-		if (status != ARY_OK)
-			return status;
-		bucket->block = wanted;
-		bucket->number = number;
-	}
-	const uint64_t *entries = (const uint64_t *)(const void *)bucket->entries.data;
-	size_t count = bucket->entries.size / sizeof(*entries);
-	uint64_t entry = ary_key_index_entry(hash, 0);
-	bucket->first = 0;
-	while (bucket->first < count && entries[bucket->first] < entry)
-		bucket->first++;
-	bucket->end = bucket->first;
-	while (bucket->end < count && ary_key_index_entry(entries[bucket->end], 0) == entry)
-		bucket->end++;
-	return ARY_OK;
 }

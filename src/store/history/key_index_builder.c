@@ -7,17 +7,22 @@
 #include "base/alloc.h"
 #include "base/diag.h"
 #include "base/hash.h"
+#include "base/memory/memory.h"
 #include "base/number.h"
 #include "log/filename.h"
 #include "store/archive/table.h"
 #include "store/core/rate_limit.h"
 #include "store/history/key_index.h"
+#include "store/history/key_table_writer.h"
 #include "store/history/sources.h"
 #include "store/space/space.h"
 
-/* A key index covers its file in blocks of a fixed size. A shorter last block is indexed only if it
- * has at least 1/PARTIAL_BLOCK_DIVISOR of that size. */
-enum { PARTIAL_BLOCK_DIVISOR = 16 };
+/* A file is indexed only if it has at least this part of a block's size. */
+enum { SHORT_FILE_DIVISOR = 16 };
+
+/* The sizes of a table's pages and runs. A run also gets the memory of ARY_MEMORY_KEY_INDEX. The
+ * small blocks of tests have several of both, too. */
+enum { PAGE_BYTES = 4096, PAGES_MIN = 16, RUN_BYTES = 512 * 1024, RUN_DIVISOR = 4 };
 
 /* A table is built only if the free disk space beyond the reserve is at least 1/FREE_DIVISOR of the
  * size of the files to index. That is less than the reserve that history leaves. */
@@ -47,10 +52,10 @@ struct ary_key_index_note {
 	struct progress done;
 };
 
-/* The size of the shortest block, and so of the shortest file, that is indexed. */
+/* The size of the shortest file that is indexed. */
 static uint64_t indexed_bytes_min(const struct ary_store *store)
 {
-	return store->options.key_index_block_bytes / PARTIAL_BLOCK_DIVISOR;
+	return store->options.key_index_block_bytes / SHORT_FILE_DIVISOR;
 }
 
 /* ---- Building the table for one block of a file ---- */
@@ -58,83 +63,72 @@ static uint64_t indexed_bytes_min(const struct ary_store *store)
 struct build {
 	struct ary_store *store;
 	struct ary_pacer *pacer;
-	const struct ary_history_source *file;
-	const struct progress *done;
 	uint64_t start; /* file offset of the block */
-	uint64_t time_last;
 	struct ary_key_index_header header;
-	struct ary_buf entries;
+	struct ary_key_table_writer table;
 };
 
-static enum ary_status add_entry(void *context, const struct ary_history_line *line,
-				 struct ary_error *err)
+static enum ary_status add_line(void *context, const struct ary_history_line *line,
+				struct ary_error *err)
 {
 	struct build *build = context;
-	struct ary_key_index_header *header = &build->header;
-	uint64_t time_ms = line->record->time_ms;
+	struct ary_key_index_summary *summary = &build->header.summary;
+	const struct ary_record *record = line->record;
 	ary_pacer_throttle(build->store, build->pacer, line->location.size);
-	header->last = line->location.offset;
-	header->time_min = ary_min_u64(header->time_min, time_ms);
-	header->is_ordered = header->is_ordered != 0 && time_ms >= build->time_last;
-	build->time_last = time_ms;
-	if (line->record->op == ARY_OP_PART)
+	build->header.last = line->location.offset;
+	*summary = (struct ary_key_index_summary){
+		.seq_min = ary_min_u64(summary->seq_min, record->seq),
+		.seq_max = record->seq,
+		.time_min = ary_min_u64(summary->time_min, record->time_ms),
+		.time_max = ary_max_u64(summary->time_max, record->time_ms),
+		.is_ordered = summary->is_ordered != 0 && record->time_ms >= summary->time_max,
+	};
+	if (record->op == ARY_OP_PART)
 		return ARY_OK;
-	uint64_t entry = ary_key_index_entry(ary_key_index_hash(line->record->key),
-					     line->location.offset - build->start);
-	if (ary_buf_append(&build->entries,
-			   (struct ary_bytes){(const uint8_t *)&entry, sizeof(entry)}))
-		return ARY_OK;
-	return ary_fail(err, ARY_NO_MEMORY, "no memory for a key index");
+	return ary_key_table_writer_add(&build->table, record->key,
+					(uint32_t)(line->location.offset - build->start),
+					line->location.size, err);
 }
 
-/* Sorts the entries, and stores the end and the checksum of each bucket in the header. */
-static void sort_entries(struct build *build)
-{
-	uint64_t *entries = (uint64_t *)(void *)build->entries.data;
-	size_t count = build->entries.size / sizeof(*entries);
-	size_t end = 0;
-	ary_key_index_sort(entries, count);
-	for (size_t i = 0; i < ARY_KEY_INDEX_BUCKETS; i++) {
-		size_t first = end;
-		while (end < count && entries[end] >> (64 - ARY_KEY_INDEX_BUCKET_BITS) == i)
-			end++;
-		build->header.buckets[i].end = (uint32_t)end;
-		build->header.buckets[i].crc =
-			ary_crc32c(build->entries.data + first * sizeof(*entries),
-				   (end - first) * sizeof(*entries));
-	}
-}
-
-/* Opens the key index file for writing. Creates the file if no block has been indexed yet. */
-static enum ary_status open_file(struct build *build, struct ary_file **out, struct ary_error *err)
+/* Opens the key index of FILE for writing. Creates it if no block has been indexed yet. */
+static enum ary_status open_file(struct ary_store *store, const struct ary_history_source *file,
+				 const struct progress *done, struct ary_file **out,
+				 struct ary_error *err)
 {
 	struct ary_dir *dir;
 	char name[ARY_FILENAME_BYTES];
-	bool exists = build->done->count > 0;
-	enum ary_status status = ary_archive_dir(build->store, true, &dir, err);
-	ary_filename_key_index(build->file->name, name);
+	enum ary_status status = ary_archive_dir(store, true, &dir, err);
+	ary_filename_key_index(file->name, name);
 	if (status == ARY_OK)
-		status = ary_file_open(dir, name, exists ? ARY_OPEN_WRITE : ARY_OPEN_CREATE_NEW,
-				       out, err);
+		status = ary_file_open(dir, name,
+				       done->count > 0 ? ARY_OPEN_WRITE : ARY_OPEN_CREATE_NEW, out,
+				       err);
 	return status;
 }
 
-/* Appends one block's table to the key index file. The table's header is written last, so that no
- * reader finds a header without its entries. */
-static enum ary_status write_table(struct build *build, struct ary_error *err)
+/* Writes the table of BLOCK. Its header is written last, so that no reader finds a header without
+ * its table. */
+static enum ary_status write_table(struct build *build, struct ary_history_files *files,
+				   const struct ary_history_extent *block, struct ary_error *err)
 {
-	uint64_t offset = build->done->bytes;
-	struct ary_file *file = NULL;
+	const struct ary_line_file *lines = &files->files[block->file].lines;
+	struct ary_key_index_header *header = &build->header;
 	size_t written;
-	enum ary_status status = open_file(build, &file, err);
+	enum ary_status status = ary_history_files_scan(files, block, add_line, build, err);
+	/* The scan sets `end` to 0 if the file is damaged. Do not index such a file: an incomplete
+	 * key index would hide the damage after a restart. */
+	if (status == ARY_OK && lines->end == 0)
+		status = ary_fail(err, ARY_CORRUPT, "%s is damaged", lines->name);
 	if (status == ARY_OK)
-		status = ary_file_write_bulk(file, offset + sizeof(build->header),
-					     ary_buf_view(&build->entries), err);
+		status = ary_key_index_fingerprint(lines, header->last, &header->fingerprint, err);
 	if (status == ARY_OK)
-		status = ary_file_write_at(file, offset, &build->header, sizeof(build->header),
-					   &written, err);
-	(void)ary_file_close(file, NULL);
-	return status;
+		status = ary_key_table_writer_end(&build->table, err);
+	if (status != ARY_OK)
+		return status;
+	header->layout = build->table.layout;
+	ary_key_index_header_sign(header);
+	return ary_file_write_at(build->table.file, build->table.offset - sizeof(*header), header,
+				 sizeof(*header), &written, err);
 }
 
 /* Extends the key index of file NUMBER: builds the table for the file's first block that has none
@@ -144,40 +138,35 @@ static enum ary_status build_next(struct ary_history_files *files, struct ary_pa
 {
 	struct ary_store *store = files->store;
 	const struct ary_history_source *file = &files->files[number];
+	uint64_t block_bytes = store->options.key_index_block_bytes;
+	uint64_t run_bytes = RUN_BYTES + ary_memory_cap(ARY_MEMORY_KEY_INDEX) / 2;
 	struct build build = {
 		.store = store,
 		.pacer = pacer,
-		.file = file,
-		.done = done,
-		.start = done->count * store->options.key_index_block_bytes,
+		.start = done->count * block_bytes,
 		.header = {.end = ary_key_index_block_end(store, &file->lines, done->count),
 			   .last = done->last,
-			   .time_min = UINT64_MAX,
-			   .is_ordered = 1},
+			   .summary = {.seq_min = UINT64_MAX,
+				       .time_min = UINT64_MAX,
+				       .is_ordered = 1}},
+		.table = {.offset = done->bytes + sizeof(build.header),
+			  .run_bytes = (size_t)ary_min_u64(run_bytes, block_bytes / RUN_DIVISOR),
+			  .page_bytes = (size_t)ary_min_u64(PAGE_BYTES, block_bytes / PAGES_MIN)},
 	};
 	const struct ary_history_extent block = {.file = number,
 						 .from = build.start,
 						 .to = build.header.end,
 						 .last = UINT64_MAX};
-	enum ary_status status = ary_history_files_scan(files, &block, add_entry, &build, err);
-	/* The scan sets `lines.end` to 0 if the file is damaged. Do not index such a file: an
-	 * incomplete key index would hide the damage after a restart. */
-	if (status == ARY_OK && file->lines.end == 0)
-		status = ary_fail(err, ARY_CORRUPT, "%s is damaged", file->name);
+	enum ary_status status = open_file(store, file, done, &build.table.file, err);
 	if (status == ARY_OK)
-		status = ary_key_index_fingerprint(&file->lines, build.header.last,
-						   &build.header.fingerprint, err);
-	if (status == ARY_OK) {
-		sort_entries(&build);
-		ary_key_index_header_sign(&build.header);
-		status = write_table(&build, err);
-	}
+		status = write_table(&build, files, &block, err);
 	if (status == ARY_OK) {
 		done->count++;
-		done->bytes += sizeof(build.header) + build.entries.size;
+		done->bytes = build.table.offset + ary_key_table_bytes(&build.header.layout);
 		done->last = build.header.last;
 	}
-	ary_buf_release(&build.entries);
+	(void)ary_file_close(build.table.file, NULL);
+	ary_key_table_writer_release(&build.table);
 	return status;
 }
 
@@ -193,13 +182,14 @@ static bool lacks_table(const struct ary_store *store, const struct ary_history_
 	uint64_t rest = file->lines.end - ary_min_u64(file->lines.end, start);
 	/* A full block is final. A partial block is final unless FILE is the last segment, which
 	 * still grows and has no `seq_end` yet. */
-	return rest >= bytes || (file->seq_end != UINT64_MAX && rest >= indexed_bytes_min(store));
+	return rest >= bytes || (file->seq_end != UINT64_MAX && rest > 0 &&
+				 file->lines.end >= indexed_bytes_min(store));
 }
 
 /* Returns the bit of FILE in `suspect_files`. A false positive costs one read of a key index. */
 static uint64_t suspect_bit(const struct ary_history_source *file)
 {
-	return UINT64_C(1) << (ary_key_index_hash(ary_bytes_of(file->name)) >> 58);
+	return UINT64_C(1) << (ary_crc32c((const uint8_t *)file->name, strlen(file->name)) % 64);
 }
 
 void ary_key_index_builder_report(struct ary_store *store, const struct ary_history_source *file,

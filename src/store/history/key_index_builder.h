@@ -2,8 +2,8 @@
 /* Builds the on-disk key indexes for history queries (key_index.h). Removes a key index once its
  * segment or archive file is gone.
  *
- * Threads: only the compaction thread. Memory: files are indexed block by block, which takes 8
- * bytes for each line of one block. The builder keeps about 100 bytes for each file. */
+ * Threads: only the compaction thread. Memory: files are indexed block by block, which takes 1 to 4
+ * MiB, by the memory limit. The builder keeps about 100 bytes for each file. */
 #ifndef ARY_STORE_HISTORY_KEY_INDEX_BUILDER_H
 #define ARY_STORE_HISTORY_KEY_INDEX_BUILDER_H
 

@@ -1,218 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 #include "store/history/search.h"
 
-#include <stdlib.h>
-
-#include "base/alloc.h"
 #include "base/number.h"
 #include "store/core/state.h"
-#include "store/history/key_index.h"
-#include "store/history/key_index_builder.h"
-
-/* Makes file NUMBER of FILES readable until `unpin`, and opens its key index. */
-static enum ary_status pin(struct ary_history_files *files, size_t number,
-			   struct ary_key_index *key_index, struct ary_error *err)
-{
-	enum ary_status status = ary_history_files_pin(files, number, err);
-	if (status != ARY_OK)
-		return status;
-	ary_key_index_open(files->store, &files->files[number].lines, key_index);
-	ary_key_index_builder_report(files->store, &files->files[number], key_index->count);
-	return ARY_OK;
-}
-
-static void unpin(struct ary_history_files *files, size_t number, struct ary_key_index *key_index)
-{
-	ary_key_index_close(key_index);
-	ary_history_files_unpin(files, number);
-}
-
-/* ---- Finding the lines of given keys ---- */
-
-struct search {
-	struct ary_history_files *files;
-	struct ary_index *keys;
-	uint64_t last;
-	size_t wanted;
-	ary_history_visit visit;
-	void *context;
-	uint64_t *hashes; /* hashes of the searched keys, sorted; owned */
-	size_t count;
-	struct ary_key_index key_index; /* of the file that is being searched */
-	/* The bucket and the line that were read last: */
-	struct ary_key_index_bucket bucket;
-	struct ary_buf text;
-	struct ary_buf scratch;
-	struct ary_record record;
-	struct ary_history_line line;
-};
-
-static enum ary_status visit_line(void *context, const struct ary_history_line *line,
-				  struct ary_error *err)
-{
-	const struct search *search = context;
-	struct ary_entry entry;
-	if (line->record->op == ARY_OP_PART ||
-	    !ary_index_get(search->keys, line->record->key, &entry))
-		return ARY_OK;
-	return search->visit(search->context, line, err);
-}
-
-/* Reads the line that entry NUMBER of `search->bucket`, a hash bucket of the key index, points to.
- * BLOCK is the range of the file that contains the line. */
-static enum ary_status read_entry(struct search *search, const struct ary_history_extent *block,
-				  size_t number, struct ary_error *err)
-{
-	struct ary_location *location = &search->line.location;
-	*location = (struct ary_location){
-		.offset = block->from + ary_key_index_bucket_offset(&search->bucket, number),
-		.slot = (uint32_t)block->file,
-	};
-	search->line.record = &search->record;
-	enum ary_status status = ary_history_files_read(search->files, location, &search->text,
-							&search->scratch, &search->record, err);
-	location->size = (uint32_t)search->text.size;
-	return status;
-}
-
-/* Calls the search's visitor for the newest WANTED lines with a seq up to `search->last`. The lines
- * come from `search->bucket`, the result of a look-up in the key index of BLOCK. */
-static enum ary_status visit_entries(struct search *search, const struct ary_history_extent *block,
-				     size_t wanted, struct ary_error *err)
-{
-	enum ary_status status = ARY_OK;
-	size_t low = search->bucket.first;
-	size_t high = search->bucket.end;
-	/* Binary search for seq `last`: seqs rise with the offsets. */
-	while (status == ARY_OK && low < high) {
-		size_t middle = low + (high - low) / 2;
-		status = read_entry(search, block, middle, err);
-		if (search->record.seq <= search->last)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	for (; status == ARY_OK && low > search->bucket.first && wanted > 0; low--) {
-		struct ary_entry entry;
-		status = read_entry(search, block, low - 1, err);
-		if (status != ARY_OK || !ary_index_get(search->keys, search->record.key, &entry))
-			continue;
-		wanted--;
-		status = search->visit(search->context, &search->line, err);
-	}
-	return status;
-}
-
-/* Searches BLOCK, which is block NUMBER of its file, for the wanted keys. Uses the block's hash
- * table in the key index. */
-static enum ary_status search_table(struct search *search, const struct ary_history_extent *block,
-				    size_t number, struct ary_error *err)
-{
-	const struct ary_key_index *key_index = &search->key_index;
-	const atomic_bool *stopped = search->files->stopped;
-	enum ary_status status = ARY_OK;
-	size_t next;
-	for (size_t i = 0; status == ARY_OK && i < search->count; i = next) {
-		uint64_t hash = search->hashes[i];
-		next = i + 1;
-		while (next < search->count &&
-		       ary_key_index_entry(search->hashes[next], 0) == ary_key_index_entry(hash, 0))
-			next++;
-		if (stopped != NULL && atomic_load(stopped))
-			return ary_fail(err, ARY_SHUTDOWN, "the server is shutting down");
-		if (ary_history_files_note_read(search->files, 0, err) != ARY_OK)
-			return ARY_BUSY;
-		status = ary_key_index_find(key_index, number, hash, &search->bucket, err);
-		/* If several searched keys share this hash, their entries are mixed. Then visit all
-		 * entries, not only the newest `wanted`. */
-		if (status == ARY_OK)
-			status = visit_entries(search, block,
-					       next == i + 1 ? search->wanted : SIZE_MAX, err);
-	}
-	return status;
-}
-
-/* The assumed size of a short line. If a query looks for at least one key per SHORT_BYTES of a
- * block, scanning the block is faster than looking each key up in the key index. */
-enum { SHORT_BYTES = 128 };
-
-/* Searches the file with index FILE in `search->files`, block by block. Uses the block's table in
- * the key index. Scans the block instead if that table is missing or damaged, or if a scan is
- * faster. */
-static enum ary_status search_file(struct search *search, size_t file, struct ary_error *err)
-{
-	const struct ary_history_source *source = &search->files->files[file];
-	struct ary_history_extent block = {.file = file, .last = search->last};
-	enum ary_status status = pin(search->files, file, &search->key_index, err);
-	if (status != ARY_OK)
-		return status;
-	search->bucket.block = NULL;
-	for (size_t i = 0; status == ARY_OK && block.to < source->lines.end; i++) {
-		block.from = block.to;
-		block.to = ary_key_index_block_end(search->files->store, &source->lines, i);
-		bool uses_table = i < search->key_index.count &&
-				  search->count < (block.to - block.from) / SHORT_BYTES;
-		if (uses_table)
-			status = search_table(search, &block, i, err);
-		if (status == ARY_CORRUPT || status == ARY_IO) {
-			ary_key_index_drop(search->files->store, &source->lines);
-			uses_table = false;
-		}
-		/* The scan has its own buffer, and one line may have megabytes. */
-		ary_buf_release(&search->text);
-		ary_buf_release(&search->scratch);
-		if (!uses_table)
-			status = ary_history_files_scan(search->files, &block, visit_line, search,
-							err);
-	}
-	unpin(search->files, file, &search->key_index);
-	/* FORGOTTEN means a damaged archive file. That is not an error here, because the history
-	 * horizon has been raised past that file. */
-	return status == ARY_FORGOTTEN ? ARY_OK : status;
-}
-
-static bool add_hash(void *context, struct ary_bytes key, const struct ary_entry *entry)
-{
-	struct search *search = context;
-	(void)entry;
-	search->hashes[search->count++] = ary_key_index_hash(key);
-	return true;
-}
-
-enum ary_status ary_history_search(struct ary_history_files *files, struct ary_index *keys,
-				   uint64_t last, size_t wanted, ary_history_visit visit,
-				   void *context, struct ary_error *err)
-{
-	static const struct ary_key_range all;
-	struct search search = {
-		.files = files,
-		.keys = keys,
-		.last = ary_min_u64(last, files->last),
-		.wanted = wanted,
-		.visit = visit,
-		.context = context,
-		.hashes = ary_try_alloc(ary_index_count(keys) * sizeof(uint64_t)),
-	};
-	enum ary_status status = ARY_OK;
-	if (search.hashes == NULL)
-		return ary_fail(err, ARY_NO_MEMORY, "no memory to search for keys");
-	ary_index_scan(keys, &all, add_hash, &search);
-	ary_key_index_sort(search.hashes, search.count);
-	for (size_t i = files->count; status == ARY_OK && i > 0; i--) {
-		/* If only the newest version up to seq LAST is wanted, skip an archive file whose
-		 * lines were all superseded by then. The file is not needed. And if it is damaged,
-		 * reading half of it could yield a value without its tombstone. */
-		bool is_replaced = wanted == 1 && i <= files->archive.count &&
-				   files->files[i - 1].seq_end <= last;
-		if (files->files[i - 1].seq_first <= last && !is_replaced)
-			status = search_file(&search, i - 1, err);
-	}
-	free(search.hashes);
-	ary_buf_release(&search.bucket.entries);
-	return status;
-}
-
-/* ---- Points in time ---- */
+#include "store/history/lookup.h"
 
 /* A scan visitor that copies the seq and time of the first change to CONTEXT. It then returns
  * NOT_FOUND, only to stop the scan. */
@@ -238,7 +29,9 @@ static struct ary_history_extent skip_to_time(struct ary_history_files *files,
 		.file = lines.file,
 		.to = ary_min_u64(lines.to, files->files[lines.file].lines.end),
 		.last = UINT64_MAX,
+		.is_short = true,
 	};
+	lines.is_short = true;
 	for (int i = 0; i < TIME_PROBES && lines.from < probe.to; i++) {
 		struct ary_history_stamp found = {.seq = 0};
 		struct ary_error ignored;
@@ -279,36 +72,33 @@ static enum ary_status visit_latest(void *context, const struct ary_history_line
 static enum ary_status search_latest(struct ary_history_files *files, size_t number,
 				     struct latest *latest, struct ary_error *err)
 {
-	const struct ary_history_source *file = &files->files[number];
-	uint64_t bytes = files->store->options.key_index_block_bytes;
 	uint64_t before = latest->change.seq;
-	uint64_t start = 0;
-	struct ary_key_index key_index;
-	enum ary_status status = pin(files, number, &key_index, err);
+	struct ary_lookup lookup;
+	enum ary_status status = ary_lookup_open(files, number, &lookup, err);
 	if (status != ARY_OK)
 		return status;
-	status = ary_history_files_seek(files, number, before, &start, err);
-	for (size_t i = (size_t)(file->lines.end / bytes + 1);
-	     status == ARY_OK && i > start / bytes && latest->change.seq == before; i--) {
-		const struct ary_key_index_block *block =
-			i <= key_index.count ? &key_index.blocks[i - 1] : NULL;
-		struct ary_history_extent lines = {
-			.file = number,
-			.from = ary_max_u64(start, (i - 1) * bytes),
-			.to = i * bytes,
-			.first = before + 1,
-			.last = UINT64_MAX,
-		};
-		if (block != NULL && block->time_min > latest->time_max)
+	for (size_t i = ary_lookup_block_count(&lookup);
+	     status == ARY_OK && i > 0 && latest->change.seq == before; i--) {
+		const struct ary_key_index_summary *block = ary_lookup_summary(&lookup, i - 1);
+		struct ary_history_extent lines = ary_lookup_extent(&lookup, i - 1);
+		uint64_t start = 0;
+		if (block != NULL &&
+		    (block->time_min > latest->time_max || block->seq_max <= before))
 			continue;
-		latest->is_ordered = block != NULL && block->is_ordered;
+		lines.first = before + 1;
+		if (before > 0 && (block == NULL || block->seq_min <= before))
+			status = ary_history_files_seek(files, number, before, &start, err);
+		if (status != ARY_OK || start >= lines.to)
+			break;
+		lines.from = ary_max_u64(lines.from, start);
+		latest->is_ordered = block != NULL && block->is_ordered != 0;
 		if (latest->is_ordered)
 			lines = skip_to_time(files, lines, latest->time_max);
 		status = ary_history_files_scan(files, &lines, visit_latest, latest, err);
 		if (status == ARY_NOT_FOUND)
 			status = ARY_OK;
 	}
-	unpin(files, number, &key_index);
+	ary_lookup_close(&lookup);
 	return status;
 }
 
@@ -334,8 +124,6 @@ struct disorder_scan {
 	/* time of the current block's last line; 0 if the times in that block may decrease */
 	uint64_t block_ms;
 	bool is_over; /* the rest of the file is after the last seq to search, `disorder->last` */
-	struct ary_buf text;
-	struct ary_buf scratch;
 };
 
 /* Adds LINE to the result if it is out of time order. Ends the scan with NOT_FOUND if no later line
@@ -363,49 +151,42 @@ static enum ary_status visit_disorder(void *context, const struct ary_history_li
  * index's summary of that block, or NULL if the block is not indexed. */
 static enum ary_status search_block_disorder(struct ary_history_files *files,
 					     const struct ary_history_extent *lines,
-					     const struct ary_key_index_block *block,
+					     const struct ary_key_index_summary *block,
 					     struct disorder_scan *scan, struct ary_error *err)
 {
 	struct ary_history_extent rest = *lines;
-	enum ary_status status;
+	const struct ary_history_disorder *disorder = scan->disorder;
 	scan->block_ms = 0;
-	if (block != NULL && block->time_min > scan->disorder->until_ms)
+	if (block != NULL &&
+	    (block->time_min > disorder->until_ms || block->time_max <= disorder->after_ms ||
+	     block->seq_min > disorder->last))
 		return ARY_OK;
-	if (block != NULL && block->is_ordered) {
-		const struct ary_location location = {.offset = block->last,
-						      .slot = (uint32_t)lines->file};
-		struct ary_record last;
-		status = ary_history_files_read(files, &location, &scan->text, &scan->scratch,
-						&last, err);
-		if (status != ARY_OK || last.time_ms <= scan->disorder->after_ms)
-			return status;
-		scan->block_ms = last.time_ms;
+	if (block != NULL && block->is_ordered != 0) {
+		scan->block_ms = block->time_max;
+		rest.is_short = true;
 		/* In a later block, the scan ends at the first line. */
-		if (block->time_min <= scan->disorder->after_ms)
-			rest = skip_to_time(files, rest, scan->disorder->after_ms);
+		if (block->time_min <= disorder->after_ms)
+			rest = skip_to_time(files, rest, disorder->after_ms);
 	}
-	status = ary_history_files_scan(files, &rest, visit_disorder, scan, err);
+	enum ary_status status = ary_history_files_scan(files, &rest, visit_disorder, scan, err);
 	return status == ARY_NOT_FOUND ? ARY_OK : status;
 }
 
 static enum ary_status search_file_disorder(struct ary_history_files *files, size_t number,
 					    struct disorder_scan *scan, struct ary_error *err)
 {
-	const struct ary_line_file *file = &files->files[number].lines;
-	struct ary_history_extent lines = {.file = number, .last = UINT64_MAX};
-	struct ary_key_index key_index;
-	enum ary_status status = pin(files, number, &key_index, err);
+	struct ary_lookup lookup;
+	enum ary_status status = ary_lookup_open(files, number, &lookup, err);
 	if (status != ARY_OK)
 		return status;
 	scan->is_over = false;
-	for (size_t i = 0; status == ARY_OK && !scan->is_over && lines.to < file->end; i++) {
-		lines.from = lines.to;
-		lines.to = ary_key_index_block_end(files->store, file, i);
-		status = search_block_disorder(files, &lines,
-					       i < key_index.count ? &key_index.blocks[i] : NULL,
-					       scan, err);
+	for (size_t i = 0;
+	     status == ARY_OK && !scan->is_over && i < ary_lookup_block_count(&lookup); i++) {
+		const struct ary_history_extent lines = ary_lookup_extent(&lookup, i);
+		status = search_block_disorder(files, &lines, ary_lookup_summary(&lookup, i), scan,
+					       err);
 	}
-	unpin(files, number, &key_index);
+	ary_lookup_close(&lookup);
 	return status;
 }
 
@@ -419,8 +200,6 @@ enum ary_status ary_history_search_disorder(struct ary_history_files *files,
 		if (files->files[i].seq_first <= disorder->last)
 			status = search_file_disorder(files, i, &scan, err);
 	}
-	ary_buf_release(&scan.text);
-	ary_buf_release(&scan.scratch);
 	return status;
 }
 
@@ -429,7 +208,10 @@ static enum ary_status search_near(struct ary_history_files *files, size_t numbe
 				   struct ary_history_stamp *out, struct ary_error *err)
 {
 	struct latest latest = {.time_max = UINT64_MAX};
-	struct ary_history_extent near = {.file = number, .to = UINT64_MAX, .last = seq};
+	struct ary_history_extent near = {.file = number,
+					  .to = UINT64_MAX,
+					  .last = seq,
+					  .is_short = true};
 	enum ary_status status = ary_history_files_seek(files, number, seq, &near.from, err);
 	/* There may be only control lines from the seek offset on. Then scan backwards, in growing
 	 * steps, until a change is found. */
@@ -449,9 +231,8 @@ enum ary_status ary_history_search_seq(struct ary_history_files *files, uint64_t
 	enum ary_status status = ARY_OK;
 	*out = (struct ary_history_stamp){.seq = 0};
 	for (size_t i = files->count; status == ARY_OK && i > 0 && out->seq < seq; i--) {
-		const struct ary_history_source *file = &files->files[i - 1];
 		struct ary_history_stamp found;
-		if (file->seq_first > seq || file->seq_end <= out->seq)
+		if (!ary_history_files_overlap(files, i - 1, out->seq + 1, seq))
 			continue;
 		status = search_near(files, i - 1, seq, &found, err);
 		if (found.seq > out->seq)
@@ -466,12 +247,12 @@ enum ary_status ary_history_search_after(struct ary_history_files *files, uint64
 	enum ary_status status = ARY_OK;
 	*out = (struct ary_history_stamp){.seq = 0};
 	for (size_t i = 0; status == ARY_OK && i < files->count; i++) {
-		const struct ary_history_source *file = &files->files[i];
 		struct ary_history_extent rest = {.file = i,
 						  .to = UINT64_MAX,
 						  .first = seq + 1,
-						  .last = out->seq > 0 ? out->seq : UINT64_MAX};
-		if (file->seq_end <= seq || file->seq_first > rest.last)
+						  .last = out->seq > 0 ? out->seq : UINT64_MAX,
+						  .is_short = true};
+		if (!ary_history_files_overlap(files, i, rest.first, rest.last))
 			continue;
 		status = ary_history_files_seek(files, i, seq, &rest.from, err);
 		if (status == ARY_OK)

@@ -1,24 +1,11 @@
 /* SPDX-License-Identifier: MIT */
-/* Searches the segments and the archive: for the lines of given keys, and for a change by its time
- * or seq.
+/* Searches the segments and the archive for a change, by its time or seq.
  *
  * Threads: one at a time. */
 #ifndef ARY_STORE_HISTORY_SEARCH_H
 #define ARY_STORE_HISTORY_SEARCH_H
 
-#include "index/index.h"
 #include "store/history/sources.h"
-
-/* Calls VISIT for the Set, Rm and Expire lines of KEYS in FILES, up to seq LAST. For each key, at
- * least the newest WANTED lines are visited. If WANTED is 1, the caller needs only the state at
- * LAST, so a key that had no value then may get no visit. Lines come in any order, and may come
- * twice.
- * Fails with CORRUPT, IO, NO_MEMORY, SHUTDOWN, or the error of VISIT. VISIT must not return CORRUPT
- * or IO. */
-ARY_MUST_CHECK enum ary_status ary_history_search(struct ary_history_files *files,
-						  struct ary_index *keys, uint64_t last,
-						  size_t wanted, ary_history_visit visit,
-						  void *context, struct ary_error *err);
 
 /* Seq, time and batch of a change, without key and value. All zero: no change was found. */
 struct ary_history_stamp {

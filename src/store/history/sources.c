@@ -12,6 +12,7 @@
 #include "store/archive/check.h"
 #include "store/core/state.h"
 #include "store/core/visibility.h"
+#include "store/history/key_index.h"
 
 /* ---- The list of archive files and segments that a query reads ---- */
 
@@ -23,6 +24,7 @@ static void add_archive_files(struct ary_history_files *files)
 		ary_block_copy(file->name, from->name, sizeof(file->name));
 		file->lines = (struct ary_line_file){.name = file->name, .end = from->end};
 		file->seq_end = from->seq;
+		file->seq_last = from->seq;
 	}
 }
 
@@ -41,6 +43,7 @@ static void add_segments(struct ary_history_files *files)
 		file->slot = ary_segment_slot(pinned->segment);
 		file->seq_first = pinned->seq_first;
 		file->seq_end = pinned->seq_end;
+		file->seq_last = pinned->seq_end;
 	}
 }
 
@@ -167,6 +170,40 @@ void ary_history_files_unpin(struct ary_history_files *files, size_t number)
 	file->lines.file = NULL;
 }
 
+/* Narrows the seqs of FILE, which is pinned, to those that its key index states. */
+static void narrow(struct ary_store *store, struct ary_history_source *file)
+{
+	struct ary_key_index key_index;
+	uint64_t first = UINT64_MAX;
+	uint64_t last = 0;
+	ary_key_index_open(store, &file->lines, &key_index);
+	for (size_t i = 0; i < key_index.count; i++) {
+		first = ary_min_u64(first, key_index.blocks[i].summary.seq_min);
+		last = ary_max_u64(last, key_index.blocks[i].summary.seq_max);
+	}
+	if (last > 0) {
+		file->seq_first = first;
+		if (ary_key_index_block_end(store, &file->lines, key_index.count - 1) ==
+		    file->lines.end)
+			file->seq_last = last;
+	}
+	ary_key_index_close(&key_index);
+}
+
+bool ary_history_files_overlap(struct ary_history_files *files, size_t number, uint64_t first,
+			       uint64_t last)
+{
+	struct ary_history_source *file = &files->files[number];
+	/* If the file cannot be opened, the caller finds that out when it reads. */
+	if (number < files->archive.count && !file->is_narrowed && file->seq_last >= first &&
+	    ary_history_files_pin(files, number, NULL) == ARY_OK) {
+		narrow(files->store, file);
+		file->is_narrowed = true;
+		ary_history_files_unpin(files, number);
+	}
+	return file->seq_first <= last && file->seq_last >= first;
+}
+
 /* ---- Lines ---- */
 
 enum ary_status ary_history_files_seek(struct ary_history_files *files, size_t number, uint64_t seq,
@@ -197,8 +234,9 @@ struct scan {
 /* `is_abandoned` is called once in ABANDON_CHECK_BYTES. A short read counts as 1 KiB. */
 enum { ABANDON_CHECK_BYTES = 1024 * 1024, READ_BYTES_MIN = 1024 };
 
-enum ary_status ary_history_files_note_read(struct ary_history_files *files, uint64_t bytes,
-					    struct ary_error *err)
+/* Unlike a search, the download of an old value goes on while the server shuts down. */
+static enum ary_status count_read(struct ary_history_files *files, uint64_t bytes,
+				  struct ary_error *err)
 {
 	if (files->is_abandoned == NULL)
 		return ARY_OK;
@@ -209,6 +247,14 @@ enum ary_status ary_history_files_note_read(struct ary_history_files *files, uin
 	if (files->is_abandoned(files->abandoned_context))
 		return ary_fail(err, ARY_BUSY, "the client has disconnected");
 	return ARY_OK;
+}
+
+enum ary_status ary_history_files_note_read(struct ary_history_files *files, uint64_t bytes,
+					    struct ary_error *err)
+{
+	if (files->stopped != NULL && atomic_load(files->stopped))
+		return ary_fail(err, ARY_SHUTDOWN, "the server is shutting down");
+	return count_read(files, bytes, err);
 }
 
 static bool is_change(enum ary_op op)
@@ -222,14 +268,13 @@ static enum ary_status visit_line(struct scan *scan, const struct ary_line *line
 	const struct ary_history_extent *extent = scan->extent;
 	const char *name = scan->files->files[extent->file].name;
 	struct ary_record record;
-	if (scan->files->stopped != NULL && atomic_load(scan->files->stopped))
-		return ary_fail(err, ARY_SHUTDOWN, "the server is shutting down");
-	if (ary_history_files_note_read(scan->files, line->bytes.size, err) != ARY_OK)
-		return ARY_BUSY;
+	enum ary_status status = ary_history_files_note_read(scan->files, line->bytes.size, err);
+	if (status != ARY_OK)
+		return status;
 	if (line->kind != ARY_LINE_WHOLE)
 		return ary_fail(err, ARY_CORRUPT, "%s: damaged at offset %" PRIu64, name,
 				line->offset);
-	enum ary_status status = ary_record_decode_head(line->bytes, &scan->scratch, &record, err);
+	status = ary_record_decode_head(line->bytes, &scan->scratch, &record, err);
 	if (status != ARY_OK)
 		return ary_error_wrap(err, status, "%s: damaged at offset %" PRIu64, name,
 				      line->offset);
@@ -244,6 +289,9 @@ static enum ary_status visit_line(struct scan *scan, const struct ary_line *line
 	};
 	return scan->visit(scan->context, &found, err);
 }
+
+/* The size of a read in a short scan. */
+enum { SHORT_BYTES = 8 * 1024 };
 
 static enum ary_status scan_pinned(struct ary_history_files *files,
 				   const struct ary_history_extent *extent, ary_history_visit visit,
@@ -260,10 +308,13 @@ static enum ary_status scan_pinned(struct ary_history_files *files,
 	uint64_t from = extent->from > 0 ? extent->from - 1 : 0;
 	if (from >= file->end)
 		return ARY_OK;
+	/* The reader's buffer gets the size of a short range, and grows for longer lines. */
+	uint64_t end = extent->is_short ? ary_min_u64(from + SHORT_BYTES, file->end) : file->end;
 	enum ary_status status =
-		ary_line_reader_open(&lines, file->file, file->name, from, file->end, err);
+		ary_line_reader_open(&lines, file->file, file->name, from, end, err);
 	if (status != ARY_OK)
 		return status;
+	lines.file_bytes = file->end;
 	/* The offset `extent->from` may be inside a line. Skip to the next line start. */
 	if (extent->from > 0)
 		status = ary_line_reader_next(&lines, &line, err);
@@ -304,7 +355,7 @@ enum ary_status ary_history_files_scan_seqs(struct ary_history_files *files, uin
 						    .to = UINT64_MAX,
 						    .first = first,
 						    .last = last};
-		if (file->seq_first > last || file->seq_end < first)
+		if (!ary_history_files_overlap(files, i - 1, first, last))
 			continue;
 		if (file->seq_first < first)
 			status = ary_history_files_seek(files, i - 1, first - 1, &extent.from, err);
@@ -344,26 +395,43 @@ static enum ary_status read_line(const struct ary_history_source *file,
 	}
 }
 
-enum ary_status ary_history_files_read(struct ary_history_files *files,
-				       const struct ary_location *location, struct ary_buf *line,
-				       struct ary_buf *scratch, struct ary_record *out,
-				       struct ary_error *err)
+typedef enum ary_status (*line_decoder)(struct ary_bytes line, struct ary_buf *scratch,
+					struct ary_record *out, struct ary_error *err);
+
+static enum ary_status read_record(struct ary_history_files *files,
+				   const struct ary_location *location, line_decoder decode,
+				   struct ary_buf *line, struct ary_buf *scratch,
+				   struct ary_record *out, struct ary_error *err)
 {
 	const struct ary_history_source *file = &files->files[location->slot];
-	enum ary_status status = ary_history_files_note_read(files, location->size, err);
-	if (status == ARY_OK)
-		status = ary_history_files_pin(files, location->slot, err);
+	enum ary_status status = ary_history_files_pin(files, location->slot, err);
 	if (status != ARY_OK)
 		return status;
 	if (file->lines.end > 0)
 		status = read_line(file, location, line, err);
 	if (file->lines.end > 0 && status == ARY_OK)
-		status = ary_record_decode(ary_buf_view(line), scratch, out, err);
+		status = decode(ary_buf_view(line), scratch, out, err);
 	if (file->lines.end == 0 || drop_if_damaged(files, location->slot, status))
 		status = ary_fail(err, ARY_FORGOTTEN, "this history was dropped meanwhile");
 	ary_history_files_unpin(files, location->slot);
 	if (status != ARY_OK)
 		return ary_error_wrap(err, status, "%s, offset %" PRIu64, file->name,
 				      location->offset);
-	return ARY_OK;
+	return count_read(files, line->size, err);
+}
+
+enum ary_status ary_history_files_read(struct ary_history_files *files,
+				       const struct ary_location *location, struct ary_buf *line,
+				       struct ary_buf *scratch, struct ary_record *out,
+				       struct ary_error *err)
+{
+	return read_record(files, location, ary_record_decode, line, scratch, out, err);
+}
+
+enum ary_status ary_history_files_read_head(struct ary_history_files *files,
+					    const struct ary_location *location,
+					    struct ary_buf *line, struct ary_buf *scratch,
+					    struct ary_record *out, struct ary_error *err)
+{
+	return read_record(files, location, ary_record_decode_head, line, scratch, out, err);
 }

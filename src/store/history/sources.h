@@ -35,6 +35,9 @@ struct ary_history_source {
 	unsigned pins;	    /* how many users need the file to stay open */
 	uint64_t seq_first; /* no line of the file has a lower seq */
 	uint64_t seq_end;   /* no line of the file has a higher seq; UINT64_MAX: not known */
+	/* As `seq_end`. ary_history_files_overlap may lower it, and raise `seq_first`. */
+	uint64_t seq_last;
+	bool is_narrowed; /* it has tried that */
 };
 
 struct ary_history_files {
@@ -72,9 +75,15 @@ ARY_MUST_CHECK enum ary_status ary_history_files_pin(struct ary_history_files *f
 						     struct ary_error *err);
 void ary_history_files_unpin(struct ary_history_files *files, size_t number);
 
-/* Counts one read of BYTES, and now and then calls `is_abandoned`. BUSY if that returns true. */
+/* Counts one read of BYTES, and now and then calls `is_abandoned`. BUSY if that returns true.
+ * SHUTDOWN. */
 ARY_MUST_CHECK enum ary_status ary_history_files_note_read(struct ary_history_files *files,
 							   uint64_t bytes, struct ary_error *err);
+
+/* Whether file NUMBER may have a line with a seq from FIRST to LAST. The name of an archive file
+ * tells little of that, so this asks its key index. */
+bool ary_history_files_overlap(struct ary_history_files *files, size_t number, uint64_t first,
+			       uint64_t last);
 
 /* Finds where to start reading file NUMBER for the changes after SEQ. Sets *OUT to the offset of a
  * line shortly before the first such change. See ary_line_search. */
@@ -101,6 +110,7 @@ struct ary_history_extent {
 	uint64_t to;
 	uint64_t first;
 	uint64_t last;
+	bool is_short; /* the scan is expected to end after a few lines, so it reads little at once */
 };
 
 /* Visits the lines of EXTENT in order. Damage in an archive file ends the scan with OK, and raises
@@ -126,5 +136,10 @@ ARY_MUST_CHECK enum ary_status ary_history_files_read(struct ary_history_files *
 						      struct ary_buf *line, struct ary_buf *scratch,
 						      struct ary_record *out,
 						      struct ary_error *err);
+
+/* As ary_history_files_read, but OUT lacks its value. */
+ARY_MUST_CHECK enum ary_status ary_history_files_read_head(
+	struct ary_history_files *files, const struct ary_location *location, struct ary_buf *line,
+	struct ary_buf *scratch, struct ary_record *out, struct ary_error *err);
 
 #endif

@@ -7,18 +7,16 @@
 #include "base/alloc.h"
 #include "base/base64.h"
 #include "base/number.h"
-#include "change/change.h"
 #include "change/feed_line.h"
 #include "change/restoring.h"
 #include "log/lock_mark.h"
-#include "store/core/scan_prefixes.h"
 #include "store/core/state.h"
 #include "store/core/upload.h"
 #include "store/feed/feed.h"
 #include "store/feed/store_id.h"
-#include "store/history/changed_keys.h"
 #include "store/history/excepted.h"
 #include "store/history/history_private.h"
+#include "store/history/undo_private.h"
 #include "store/history/value.h"
 #include "store/placement/placement.h"
 
@@ -31,90 +29,64 @@ enum {
 	STEPS_MAX = 4096,
 };
 
-struct ary_history_changes {
-	struct ary_store *store;
-	/* the segments and archive files that existed when this query began; holds a reference */
-	struct ary_history_files *files;
-	/* a reference to the placement map as it was when the query began; or NULL */
-	struct ary_placements *placements;
-	struct ary_history_changes_options options;
-	struct ary_history_point at;
-	struct ary_prefixes excepted; /* the prefixes that are left out, for lack of history */
-	/* For an export: reads the values that have not changed since the point in time. NULL once
-	 * all are read, and for an undo. */
-	struct ary_feed *feed;
-	/* the log and archive files with the changes made since this undo or export began; one
-	 * reference, or NULL */
-	struct ary_history_files *later;
-	struct ary_changed_keys keys; /* the keys that have changed since `at` */
-	bool has_keys;		      /* `keys` is filled */
-	struct ary_buf key;	      /* the key that was output last */
-	uint64_t now_ms; /* when the query began; both phases of an undo judge expiry by it */
-	bool is_second_phase;
-	/* A large value whose parts are being written to the output. */
-	struct ary_value value;
-	bool has_value;
-	uint64_t value_at; /* how many bytes of `value` are written so far */
-	uint64_t part;
-	struct ary_change set; /* the Set that follows the parts; borrows from `value` and `key` */
-	struct ary_buf scratch;
-};
+/* ---- Pagination ---- */
 
-/* ---- Pagination of an undo ---- */
+static bool encode_point(const struct ary_history_point *point, struct ary_buf *out)
+{
+	return ary_buf_printf(out, "%" PRIu64 ".%" PRIu64 ".", point->seq, point->time_ms);
+}
 
-/* Writes the cursor for the next page, if there is one: the resolved point in time, and the first
- * key that was left out. The point is needed because a relative time such as `2h` changes with each
- * request. */
+/* Writes the cursor for the next page, if there is one: the resolved points in time, and the first
+ * key that was left out. The points are needed because a relative time such as `2h` changes with
+ * each request. */
 static bool encode_cursor(const struct ary_history_changes *changes, struct ary_buf *out)
 {
 	const struct ary_buf *key = &changes->keys.to;
 	return !changes->options.is_page || key->size == 0 ||
-	       (ary_buf_printf(out, "%" PRIu64 ".%" PRIu64 ".", changes->at.seq,
-			       changes->at.time_ms) &&
+	       (encode_point(&changes->at, out) &&
+		(!changes->options.has_until || encode_point(&changes->now, out)) &&
 		ary_base64url_encode(ary_buf_view(key), out));
 }
 
-static enum ary_status parse_cursor(struct ary_bytes next, struct ary_history_point *at_out,
-				    struct ary_buf *key_out, struct ary_error *err)
+/* Takes a point in time off the beginning of *REST. */
+static bool parse_point(struct ary_bytes *rest, struct ary_history_point *out)
 {
-	struct ary_bytes rest;
-	struct ary_bytes key;
-	struct ary_history_point at = {.seq = 0};
-	if (ary_parse_u64(ary_bytes_cut(next, '.', &rest), &at.seq) &&
-	    ary_parse_u64(ary_bytes_cut(rest, '.', &key), &at.time_ms) && key.size > 0 &&
-	    ary_base64url_decode(key, key_out) == ARY_OK) {
-		*at_out = at;
+	*out = (struct ary_history_point){.seq = 0};
+	return ary_parse_u64(ary_bytes_cut(*rest, '.', rest), &out->seq) &&
+	       ary_parse_u64(ary_bytes_cut(*rest, '.', rest), &out->time_ms);
+}
+
+static enum ary_status parse_cursor(struct ary_history_changes *changes, struct ary_error *err)
+{
+	struct ary_bytes rest = changes->options.next;
+	if (parse_point(&rest, &changes->at) &&
+	    (!changes->options.has_until || parse_point(&rest, &changes->now)) && rest.size > 0 &&
+	    ary_base64url_decode(rest, &changes->keys.to) == ARY_OK)
 		return ARY_OK;
-	}
 	return ary_fail(err, ARY_INVALID, "next must be what the previous page gave as its next");
 }
 
-/* ---- Shared by undo and export ---- */
+/* ---- Opening ---- */
 
-/* Visits LINE, a change that may be before or after the point in time, because the clock was set
- * back. Ends the scan with CONFLICT if the undo or export in CONTEXT covers the key of LINE. */
+/* Ends the search at the first change. */
 static enum ary_status visit_ambiguous(void *context, const struct ary_history_line *line,
 				       struct ary_error *err)
 {
-	const struct ary_history_changes_options *options = context;
-	const struct ary_record *record = line->record;
-	if (record->op == ARY_OP_PART || !ary_bytes_start_with(record->key, options->prefix) ||
-	    !ary_store_key_in_prefixes(options->only, record->key))
-		return ARY_OK;
+	(void)context;
+	(void)line;
 	return ary_fail(err, ARY_CONFLICT, "a change is in doubt");
 }
 
-/* Fails with FORGOTTEN if the state at AT is in doubt because the clock was set back: a key that
- * OPTIONS select may have a change that could be before or after AT. */
+/* Fails with FORGOTTEN if the state at AT is in doubt because the clock was set back: one of KEYS
+ * may have a change that could be before or after AT. */
 static enum ary_status check_ambiguity(struct ary_history *history,
-				       struct ary_history_changes_options options,
+				       const struct ary_history_keys *keys,
 				       const struct ary_history_point *at, struct ary_error *err)
 {
 	if (at->ambiguous_seq == 0)
 		return ARY_OK;
-	enum ary_status status = ary_history_files_scan_seqs(history->files, at->ambiguous_seq,
-							     at->seq, visit_ambiguous, &options,
-							     err);
+	enum ary_status status = ary_lookup_prefix(history->files, keys, at->ambiguous_seq, at->seq,
+						   visit_ambiguous, NULL, err);
 	if (status == ARY_CONFLICT ||
 	    (status == ARY_OK && at->ambiguous_seq <= ary_history_since(history).seq))
 		return ary_history_refuse_ambiguous(history, at, err);
@@ -127,82 +99,90 @@ static enum ary_status check_ambiguity(struct ary_history *history,
 /* Refuses a time before the migration at MOVED_SEQ. Names its prefix, unless the client may read
  * none of those keys: the prefix may be the name of another client. */
 static enum ary_status refuse_moved(const struct ary_placements *placements,
-				    const struct ary_history_changes_options *options,
-				    uint64_t moved_seq, struct ary_error *err)
+				    const struct ary_history_keys *keys, uint64_t moved_seq,
+				    struct ary_error *err)
 {
-	struct ary_bytes moved =
-		ary_placements_moved_prefix(placements, options->prefix, moved_seq);
+	struct ary_bytes moved = ary_placements_moved_prefix(placements, keys->prefix, moved_seq);
 
-	if (moved.size == 0 ||
-	    (options->only != NULL && !ary_prefixes_overlap(options->only, moved)))
+	if (moved.size == 0 || (keys->only != NULL && !ary_prefixes_overlap(keys->only, moved)))
 		return ary_fail(err, ARY_FORGOTTEN, MOVED "; give a prefix that leaves them out");
 	return ary_fail(err, ARY_FORGOTTEN, MOVED "; give a prefix that leaves out '%.*s'",
 			(int)moved.size, (const char *)moved.data);
+}
+
+/* Sets `at`, and for `until` also `now`. */
+static enum ary_status resolve(struct ary_history *history, struct ary_history_changes *changes,
+			       struct ary_error *err)
+{
+	const struct ary_history_changes_options *options = &changes->options;
+	if (options->next.size > 0)
+		return parse_cursor(changes, err);
+	enum ary_status status = ary_history_resolve(history, &options->when, &changes->at, err);
+	if (status != ARY_OK || !options->has_until)
+		return status;
+	status = ary_history_resolve(history, &options->until, &changes->now, err);
+	if (status == ARY_OK && changes->now.seq < changes->at.seq)
+		return ary_fail(err, ARY_INVALID, "until comes before diff");
+	return status == ARY_OK ? check_ambiguity(history, &options->keys, &changes->now, err)
+				: status;
+}
+
+/* Checks that the history of the keys is complete from `at` on, and fills `excepted`. */
+static enum ary_status check_known(struct ary_history *history, struct ary_history_changes *changes,
+				   struct ary_error *err)
+{
+	const struct ary_history_keys *keys = &changes->options.keys;
+	const struct ary_history_point *at = &changes->at;
+	uint64_t kept_seq = ary_history_since(history).seq;
+	uint64_t moved_seq = ary_placements_history_since(changes->placements, keys->prefix, false);
+	enum ary_status status = ary_history_begin_at(history, moved_seq, err);
+	if (status == ARY_OK)
+		status = ary_excepted_find(history, keys, at, &changes->excepted, err);
+	if (status == ARY_OK && at->seq < ary_history_since(history).seq)
+		status = at->seq < kept_seq
+				 ? ary_fail(err, ARY_FORGOTTEN, INCOMPLETE)
+				 : refuse_moved(changes->placements, keys, moved_seq, err);
+	if (status == ARY_OK)
+		status = check_ambiguity(history, keys, at, err);
+	if (status == ARY_OK && changes->options.next.size == 0 && !at->is_revision)
+		status = ary_history_check_restored(history, at, err);
+	return status;
 }
 
 enum ary_status ary_history_changes_open(struct ary_history *history,
 					 const struct ary_history_changes_options *options,
 					 struct ary_history_changes **out, struct ary_error *err)
 {
-	struct ary_history_point at = {.seq = 0};
-	struct ary_buf first = {0};
-	struct ary_prefixes excepted = {.count = 0};
-	enum ary_status status = options->next.size > 0
-					 ? parse_cursor(options->next, &at, &first, err)
-					 : ary_history_resolve(history, &options->when, &at, err);
+	struct ary_history_changes *changes = ary_try_alloc_zeroed(sizeof(*changes));
+	if (changes == NULL)
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for changes");
+	changes->store = history->store;
+	changes->files = ary_history_files_ref(history->files);
 	/* Get the placement map only after the history files were opened. Those files may have the
 	 * deletes that clean up after a prefix has migrated to another shard. A map that is read
 	 * afterwards shows that migration, so these deletes are not undone. */
-	struct ary_placements *placements = ary_placements_hold(history->store);
-	uint64_t kept_seq = ary_history_since(history).seq;
-	uint64_t moved_seq = ary_placements_history_since(placements, options->prefix, false);
-	if (status == ARY_OK)
-		status = ary_history_begin_at(history, moved_seq, err);
-	if (status == ARY_OK)
-		status = ary_excepted_find(history, options, &at, &excepted, err);
-	if (status == ARY_OK && at.seq < ary_history_since(history).seq)
-		status = at.seq < kept_seq ? ary_fail(err, ARY_FORGOTTEN, INCOMPLETE)
-					   : refuse_moved(placements, options, moved_seq, err);
-	if (status == ARY_OK)
-		status = check_ambiguity(history, *options, &at, err);
-	if (status == ARY_OK && options->next.size == 0 && !at.is_revision)
-		status = ary_history_check_restored(history, &at, err);
-	struct ary_history_changes *changes = NULL;
-	if (status == ARY_OK)
-		changes = ary_try_alloc_zeroed(sizeof(*changes));
-	if (changes == NULL) {
-		ary_placements_release(placements);
-		ary_buf_release(&first);
-		ary_prefixes_release(&excepted);
-		return status != ARY_OK ? status
-					: ary_fail(err, ARY_NO_MEMORY, "no memory for changes");
-	}
-	changes->store = history->store;
-	changes->files = ary_history_files_ref(history->files);
-	changes->placements = placements;
+	changes->placements = ary_placements_hold(history->store);
 	changes->options = *options;
-	changes->at = at;
-	changes->now_ms = ary_clock_now_ms(history->store);
-	changes->excepted = excepted;
-	changes->keys.except = &changes->excepted;
-	changes->keys.prefix = options->prefix;
-	changes->keys.only = options->only;
-	changes->keys.max = options->keys_max > 0 ? options->keys_max : KEYS_MAX;
-	changes->keys.bytes_max = options->bytes_max;
-	changes->keys.bytes_min = options->bytes_min;
-	changes->keys.budget = options->budget;
-	changes->keys.to = first;
-	if (!options->is_undo) {
-		changes->feed = ary_feed_open(history->store, 0, options->prefix, true);
-		if (changes->feed == NULL) {
-			ary_history_changes_close(changes);
-			return ary_fail(err, ARY_NO_MEMORY, "no memory for changes");
-		}
-		ary_feed_set_filter(changes->feed, options->only);
-		ary_feed_set_limit(changes->feed, at.seq);
-	}
-	*out = changes;
-	return ARY_OK;
+	changes->now = (struct ary_history_point){.seq = history->files->last,
+						  .time_ms = ary_clock_now_ms(history->store)};
+	changes->keys = (struct ary_changed_keys){
+		.wanted = options->keys,
+		.except = &changes->excepted,
+		.max = options->keys_max > 0 ? options->keys_max : KEYS_MAX,
+		.bytes_max = options->bytes_max,
+		.bytes_min = options->bytes_min,
+		.budget = options->budget,
+	};
+	enum ary_status status = resolve(history, changes, err);
+	if (status == ARY_OK)
+		status = check_known(history, changes, err);
+	if (status == ARY_OK && options->kind == ARY_HISTORY_EXPORT)
+		status = ary_history_export_begin(changes, err);
+	if (status == ARY_OK)
+		*out = changes;
+	else
+		ary_history_changes_close(changes);
+	return status;
 }
 
 const struct ary_prefixes *ary_history_changes_excepted(const struct ary_history_changes *changes)
@@ -234,85 +214,20 @@ void ary_history_changes_set_abandon_check(struct ary_history_changes *changes,
 	changes->files->abandoned_context = context;
 }
 
-static enum ary_status put_line(const struct ary_change *change, struct ary_buf *out,
-				struct ary_error *err)
+enum ary_status ary_history_put_line(const struct ary_change *change, struct ary_buf *out,
+				     struct ary_error *err)
 {
 	if (ary_change_encode(change, out))
 		return ARY_OK;
 	return ary_fail(err, ARY_NO_MEMORY, "no memory for a line");
 }
 
-/* Whether a value that expires at EXPIRES_MS exists at TIME_MS. */
-static bool exists(uint64_t expires_ms, uint64_t time_ms)
+static bool is_undo(const struct ary_history_changes *changes)
 {
-	return expires_ms == 0 || expires_ms > time_ms;
-}
-
-/* Whether an undo or export leaves KEY out: another shard owns KEY, or KEY holds the placement map.
- * An undo does not reverse a migration, nor the changes that the migration made to the migrated
- * keys. */
-static bool is_foreign(const struct ary_history_changes *changes, struct ary_bytes key)
-{
-	/* The restore flag is not data, in any store. */
-	if (ary_restoring_is_key(key))
-		return atomic_load(&changes->store->is_restoring);
-	return changes->placements != NULL &&
-	       (ary_placements_find(changes->placements, key)->state != ARY_PLACEMENT_HERE ||
-		ary_bytes_equal(key, ary_bytes_of(ARY_PLACEMENT_KEY)));
-}
-
-/* ---- Exporting the values that have not changed since the point in time ---- */
-
-/* Appends LINE, a Set or Part from the log, to OUT without its seq and time. Skips the line if its
- * key is left out, or if its value had expired at the requested point in time. */
-static enum ary_status put_unchanged(struct ary_history_changes *changes, struct ary_bytes line,
-				     struct ary_buf *out, struct ary_error *err)
-{
-	struct ary_change change;
-	enum ary_status status = ary_change_decode(line, &changes->scratch, &change, err);
-	if (status != ARY_OK || (change.op != ARY_CHANGE_PART && change.op != ARY_CHANGE_SET) ||
-	    (change.op == ARY_CHANGE_SET &&
-	     (is_foreign(changes, change.key) ||
-	      ary_prefixes_contain(&changes->excepted, change.key))) ||
-	    !exists(change.attributes.expires_ms, changes->at.time_ms))
-		return status;
-	return put_line(&change, out, err);
-}
-
-/* Processes the next item of the change feed that yields an export's unchanged values. The feed may
- * start over, and then repeats values. */
-static enum ary_status step_feed(struct ary_history_changes *changes, struct ary_buf *out,
-				 struct ary_error *err)
-{
-	struct ary_feed_item item;
-	enum ary_status status = ary_feed_next(changes->feed, &item, err);
-	if (status == ARY_OK && item.kind == ARY_FEED_LINE)
-		return put_unchanged(changes, item.line, out, err);
-	if (status != ARY_OK || item.kind != ARY_FEED_END)
-		return status;
-	ary_feed_close(changes->feed);
-	changes->feed = NULL;
-	return ARY_OK;
+	return changes->options.kind == ARY_HISTORY_UNDO;
 }
 
 /* ---- Keys that have changed ---- */
-
-/* For a point-in-time export, opens `later`: the files that have the changes made since this query
- * began. Does nothing for an undo, or if they are open already. */
-static enum ary_status open_later(struct ary_history_changes *changes, struct ary_error *err)
-{
-	if (changes->options.is_undo || changes->later != NULL)
-		return ARY_OK;
-	uint64_t last = changes->files->last;
-	enum ary_status status = ary_history_files_open(changes->store, changes->files->stopped,
-							&changes->later, err);
-	/* One change of each key is enough, and only a purge of tombstones drops the last one. */
-	if (status == ARY_OK && atomic_load(&changes->store->purged_seq) > last &&
-	    ary_excepted_has_more(&changes->later->archive.horizons, &changes->options,
-				  &changes->excepted, last))
-		return ary_history_refuse_excepted(err);
-	return status;
-}
 
 /* Whether the history is still complete: no needed archive file was lost during the search. */
 static bool is_all_known(const struct ary_history_changes *changes)
@@ -325,17 +240,14 @@ static enum ary_status collect(struct ary_history_changes *changes, struct ary_e
 {
 	struct ary_changed_keys *keys = &changes->keys;
 	uint64_t seq = changes->at.seq;
-	uint64_t last = changes->files->last;
-	enum ary_status status = open_later(changes, err);
+	const struct ary_history_changes_options *options = &changes->options;
+	enum ary_status status = ary_changed_keys_begin(keys, changes->store->options.env, err);
+	if (status == ARY_OK && options->kind == ARY_HISTORY_DIFF && !options->has_until)
+		status = ary_changed_keys_add_expired(keys, changes->files, err);
+	if (status == ARY_OK && options->kind == ARY_HISTORY_EXPORT)
+		status = ary_history_export_add_later(changes, err);
 	if (status == ARY_OK)
-		status = ary_changed_keys_begin(keys, changes->store->options.env, err);
-	if (status == ARY_OK)
-		status = ary_changed_keys_add(keys, changes->files, seq + 1, last, err);
-	if (status == ARY_OK && changes->later != NULL) {
-		changes->later->is_abandoned = changes->files->is_abandoned;
-		changes->later->abandoned_context = changes->files->abandoned_context;
-		status = ary_changed_keys_add(keys, changes->later, last + 1, UINT64_MAX, err);
-	}
+		status = ary_changed_keys_add(keys, changes->files, seq + 1, changes->now.seq, err);
 	if (status == ARY_OK)
 		status = ary_changed_keys_find_old(keys, changes->files, seq, err);
 	if (status == ARY_OK && !is_all_known(changes))
@@ -345,15 +257,14 @@ static enum ary_status collect(struct ary_history_changes *changes, struct ary_e
 	return status;
 }
 
-/* Reads from FILES the value that ENTRY points to. NOT_FOUND if ENTRY is a tombstone, or if the
- * value has expired by TIME_MS. */
-static enum ary_status read_value(struct ary_history_files *files, const struct ary_entry *entry,
-				  uint64_t time_ms, struct ary_value *out, struct ary_error *err)
+enum ary_status ary_history_read_entry(struct ary_history_files *files,
+				       const struct ary_entry *entry, uint64_t time_ms,
+				       struct ary_value *out, struct ary_error *err)
 {
 	if (entry->location.size == 0)
 		return ary_fail(err, ARY_NOT_FOUND, "Key not found");
 	enum ary_status status = ary_history_value_read(files, &entry->location, out, err);
-	if (status != ARY_OK || exists(out->attributes.expires_ms, time_ms))
+	if (status != ARY_OK || ary_history_exists(out->attributes.expires_ms, time_ms))
 		return status;
 	ary_value_release(out);
 	return ary_fail(err, ARY_NOT_FOUND, "the value had expired");
@@ -365,11 +276,12 @@ static enum ary_status read_then(struct ary_history_changes *changes, struct ary
 {
 	struct ary_entry then;
 	uint64_t time_ms = changes->at.time_ms;
-	if (changes->options.is_undo)
-		time_ms = ary_max_u64(time_ms, changes->now_ms);
+	if (is_undo(changes))
+		time_ms = ary_max_u64(time_ms, changes->now.time_ms);
 	if (!ary_index_get(changes->keys.then, ary_buf_view(&changes->key), &then))
 		return ary_fail(err, ARY_NOT_FOUND, "Key not found");
-	enum ary_status status = read_value(changes->files, &then, time_ms, &changes->value, err);
+	enum ary_status status =
+		ary_history_read_entry(changes->files, &then, time_ms, &changes->value, err);
 	changes->has_value = status == ARY_OK;
 	return status;
 }
@@ -392,7 +304,8 @@ static enum ary_status compare_now(struct ary_history_changes *changes, const st
 {
 	/* Initialized only for clang-tidy, which does not know that ary_fail returns its status. */
 	struct ary_value value = {.seq = 0};
-	enum ary_status status = read_value(changes->files, now, changes->now_ms, &value, err);
+	enum ary_status status =
+		ary_history_read_entry(changes->files, now, changes->now.time_ms, &value, err);
 	*seq_out = 0;
 	*same_out = !changes->has_value || is_lock(changes, NULL);
 	if (status != ARY_OK)
@@ -420,16 +333,20 @@ static enum ary_status begin_key(struct ary_history_changes *changes, const stru
 {
 	uint64_t seq = 0;
 	bool skips = false;
-	bool is_first_phase = changes->options.is_undo && !changes->is_second_phase;
-	if (is_foreign(changes, ary_buf_view(&changes->key)))
+	bool is_first_phase = is_undo(changes) && !changes->is_second_phase;
+	if (ary_history_is_foreign(changes->store, changes->placements,
+				   ary_buf_view(&changes->key)))
 		return ARY_OK;
+	if (changes->options.kind == ARY_HISTORY_DIFF)
+		return ary_history_diff_key(changes, now, out, err);
 	if (is_first_phase && now->location.size == 0)
 		return ary_changed_keys_defer(&changes->keys, &changes->key, err);
 	enum ary_status status = read_then(changes, err);
 	if (status == ARY_NOT_FOUND)
 		status = ARY_OK;
-	if (status == ARY_OK && changes->options.is_undo)
+	if (status == ARY_OK && is_undo(changes))
 		status = compare_now(changes, now, &seq, &skips, err);
+	skips = skips || (changes->options.only_deleted && seq != 0);
 	if (status == ARY_OK && !skips && is_first_phase && may_grow(changes, seq)) {
 		status = ary_changed_keys_defer(&changes->keys, &changes->key, err);
 		skips = true;
@@ -443,7 +360,7 @@ static enum ary_status begin_key(struct ary_history_changes *changes, const stru
 	changes->set = (struct ary_change){
 		.op = ARY_CHANGE_RM,
 		.key = ary_buf_view(&changes->key),
-		.has_if_seq = changes->options.is_undo,
+		.has_if_seq = is_undo(changes),
 		.if_seq = seq,
 	};
 	if (changes->has_value && skips) {
@@ -456,8 +373,8 @@ static enum ary_status begin_key(struct ary_history_changes *changes, const stru
 		changes->set.large = changes->value.large;
 		changes->value_at = 0;
 		changes->part = 0;
-	} else if (!skips && changes->options.is_undo) {
-		return put_line(&changes->set, out, err);
+	} else if (!skips && is_undo(changes)) {
+		return ary_history_put_line(&changes->set, out, err);
 	}
 	return ARY_OK;
 }
@@ -474,9 +391,9 @@ static enum ary_status put_value(struct ary_history_changes *changes, struct ary
 		enum ary_status status = ary_value_read(value, changes->value_at, &part.value, err);
 		changes->value_at += part.value.size;
 		changes->part++;
-		return status == ARY_OK ? put_line(&part, out, err) : status;
+		return status == ARY_OK ? ary_history_put_line(&part, out, err) : status;
 	}
-	enum ary_status status = put_line(&changes->set, out, err);
+	enum ary_status status = ary_history_put_line(&changes->set, out, err);
 	ary_value_release(value);
 	changes->has_value = false;
 	return status;
@@ -515,27 +432,13 @@ static enum ary_status step_keys(struct ary_history_changes *changes, struct ary
 	if (status != ARY_NOT_FOUND)
 		return status;
 	changes->has_keys = false;
-	if (changes->options.is_undo && !changes->is_second_phase)
+	if (is_undo(changes) && !changes->is_second_phase)
 		return end_first_phase_range(changes, is_end_out, err);
 	*is_end_out = changes->options.is_page || changes->keys.to.size == 0;
 	return ARY_OK;
 }
 
 /* ---- The end of the output ---- */
-
-/* Appends a line that sets the placement map to "unknown", to end the export of a shard. A store
- * that is restored from this export must not claim to own all keys. */
-static bool put_unknown_placement(struct ary_buf *out)
-{
-	const struct ary_change set = {
-		.op = ARY_CHANGE_SET,
-		.key = ary_bytes_of(ARY_PLACEMENT_KEY),
-		.value = ary_bytes_of(ARY_PLACEMENT_MAP_UNKNOWN),
-		.attributes = {.type = ary_bytes_of("application/json")},
-	};
-
-	return ary_change_encode(&set, out);
-}
 
 /* Writes the final Mark. After an export, the client can continue with the change feed from the seq
  * of this Mark. */
@@ -545,20 +448,20 @@ static enum ary_status put_mark(const struct ary_history_changes *changes, struc
 	const struct ary_history_changes_options *options = &changes->options;
 	struct ary_buf next = {0};
 	bool fits = encode_cursor(changes, &next);
-	bool is_filtered = options->only != NULL &&
-			   !ary_prefixes_contain(options->only, options->prefix);
+	bool is_filtered = ary_history_keys_are_filtered(&options->keys);
+	bool is_export = options->kind == ARY_HISTORY_EXPORT;
+	const struct ary_history_point *state = is_export ? &changes->at : &changes->now;
 	const struct ary_feed_mark mark = {
-		.seq = options->is_undo ? changes->files->last : changes->at.seq,
-		.time_ms = options->is_undo ? ary_clock_now_ms(changes->store)
-					    : changes->at.time_ms,
+		.seq = state->seq,
+		.time_ms = is_undo(changes) ? ary_clock_now_ms(changes->store) : state->time_ms,
 		.store = ary_store_id(changes->store, NULL),
 		.is_partial = is_filtered || changes->excepted.count > 0,
-		.has_elsewhere = !ary_placements_are_local_within(changes->placements,
-								  options->prefix, options->only),
+		.has_elsewhere = !ary_placements_are_local_within(
+			changes->placements, options->keys.prefix, options->keys.only),
 		.next = ary_buf_view(&next),
 	};
-	if (!options->is_undo && options->prefix.size == 0 && mark.has_elsewhere && !is_filtered)
-		fits = fits && put_unknown_placement(out);
+	if (is_export && options->keys.prefix.size == 0 && mark.has_elsewhere && !is_filtered)
+		fits = fits && ary_history_export_put_unknown_placement(out);
 	fits = fits && ary_feed_line_mark(&mark, out);
 	ary_buf_release(&next);
 	return fits ? ARY_OK : ary_fail(err, ARY_NO_MEMORY, "no memory for a line");
@@ -572,7 +475,7 @@ enum ary_status ary_history_changes_next(struct ary_history_changes *changes, st
 	for (unsigned i = 0; status == ARY_OK && !is_end && out->size < TEXT_BYTES && i < STEPS_MAX;
 	     i++) {
 		bool had_keys = changes->has_keys;
-		status = changes->feed != NULL ? step_feed(changes, out, err)
+		status = changes->feed != NULL ? ary_history_export_step(changes, out, err)
 					       : step_keys(changes, out, &is_end, err);
 		/* The next range reads all changes again, so other queries come first. */
 		if (had_keys && !changes->has_keys)

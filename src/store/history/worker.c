@@ -32,13 +32,10 @@ static void defer(struct ary_history_queue *queue, uint64_t caller)
 	STAILQ_CONCAT(queue, &own);
 }
 
-/* Dequeues the query that follows one of LAST_CALLER, and waits if there is none. Returns NULL if
- * the thread must end. */
-static struct ary_history_query *next_query(struct ary_history_worker *worker, uint64_t last_caller)
+/* Dequeues the next query, and waits if there is none. Returns NULL if the thread must end. */
+static struct ary_history_query *next_query(struct ary_history_worker *worker)
 {
 	ary_mutex_lock(&worker->lock);
-	if (last_caller != 0)
-		defer(&worker->waiting, last_caller);
 	while (STAILQ_EMPTY(&worker->waiting) && !atomic_load(&worker->stopped))
 		ary_cond_wait(&worker->work, &worker->lock);
 	struct ary_history_query *query = STAILQ_FIRST(&worker->waiting);
@@ -50,17 +47,28 @@ static struct ary_history_query *next_query(struct ary_history_worker *worker, u
 	return query;
 }
 
-static void run(void *context)
+/* Runs QUERY, which may be freed afterwards. */
+static void run_query(struct ary_history_worker *worker, struct ary_history_query *query)
 {
 	static const struct ary_error none = {.status = ARY_OK};
+	const struct ary_history_frame frame = {query, worker->running};
+	const uint64_t caller = query->caller;
+	worker->running = &frame;
+	query->answer(query, &worker->stopped, &none);
+	worker->running = frame.outer;
+	ary_mutex_lock(&worker->lock);
+	if (caller != 0)
+		defer(&worker->waiting, caller);
+	ary_mutex_unlock(&worker->lock);
+}
+
+static void run(void *context)
+{
 	struct ary_history_worker *worker = context;
+	struct ary_history_query *query;
 	ary_pressure_guard_thread(ARY_CLAIM_READ_MS);
-	struct ary_history_query *query = next_query(worker, 0);
-	while (query != NULL) {
-		uint64_t caller = query->caller;
-		query->answer(query, &worker->stopped, &none);
-		query = next_query(worker, caller);
-	}
+	while ((query = next_query(worker)) != NULL)
+		run_query(worker, query);
 }
 
 /* Enqueues QUERY, and starts the thread on first use. Fails with SHUTDOWN or BUSY. */
@@ -96,16 +104,49 @@ void ary_history_worker_submit(struct ary_store *store, struct ary_history_query
 		query->answer(query, &worker->stopped, &err);
 }
 
-void ary_history_worker_note_delay(struct ary_store *store)
+/* A query yields after each MiB or 1,024 lines, so this is a few tenths of a second. */
+enum { LEAD_YIELDS = 256 };
+
+/* A shorter kind of query comes first. Among streams it is least attained service: a stream yields to one
+ * that has worked much less, but only two run at once. So at most four queries hold memory. */
+bool ary_history_may_interrupt(const struct ary_history_query *waiting,
+			       const struct ary_history_query *running, bool is_inner)
+{
+	return waiting->length < running->length ||
+	       (running->length == ARY_HISTORY_LENGTH_STREAM && !is_inner &&
+		waiting->yields + LEAD_YIELDS <= running->yields);
+}
+
+static void note_delay(struct ary_history_query *query)
+{
+	if (query->on_delay != NULL)
+		query->on_delay(query);
+}
+
+void ary_history_worker_yield(struct ary_store *store)
 {
 	struct ary_history_worker *worker = store->history;
+	const struct ary_history_frame *running = worker->running;
+	struct ary_history_query *next = NULL;
 	struct ary_history_query *query;
+	running->query->yields++;
 	ary_mutex_lock(&worker->lock);
+	for (const struct ary_history_frame *frame = running->outer; frame != NULL;
+	     frame = frame->outer)
+		note_delay(frame->query);
 	STAILQ_FOREACH(query, &worker->waiting, link) {
-		if (query->on_delay != NULL)
-			query->on_delay(query);
+		note_delay(query);
+		if ((next == NULL || query->length < next->length) &&
+		    ary_history_may_interrupt(query, running->query, running->outer != NULL))
+			next = query;
+	}
+	if (next != NULL) {
+		STAILQ_REMOVE(&worker->waiting, next, ary_history_query, link);
+		worker->count--;
 	}
 	ary_mutex_unlock(&worker->lock);
+	if (next != NULL)
+		run_query(worker, next);
 }
 
 void ary_history_worker_stop(struct ary_store *store)
