@@ -1786,7 +1786,7 @@ paths:
     get:
       operationId: getChanges
       tags: [changes]
-      summary: Watch keys, or get a backup, a point-in-time read or an undo plan.
+      summary: Watch keys, or get a backup, a point-in-time read, a diff or an undo plan.
       description: |
         **Change feed**: each change is one line of JSON: `Set`, `Rm` (delete) or `Expire`. Changes are ordered by their
         revision, `seq`, which is also the ETag of the value. The feed always has the last change of each key. It may
@@ -1833,8 +1833,8 @@ paths:
         **Compression**: the feed is gzip if `Accept-Encoding` allows it, and `Accept` has the parameter
         `compress=allowed`, as in `Accept: application/x-ndjson;compress=allowed`. Send that parameter only if your
         client decodes gzip as it arrives. The body is one gzip member, flushed after each send. Lines up to the first
-        `Mark` are compressed, and later lines come in stored blocks. An aborted feed has no gzip trailer. `at` and
-        `undo` follow the same rules.
+        `Mark` are compressed, and later lines come in stored blocks. An aborted feed has no gzip trailer. `at`,
+        `diff` and `undo` follow the same rules.
 
         **Long polling**: with `Prefer: wait=N` and without `follow`, a response that would have only a `Mark` waits for
         the first change.
@@ -1852,9 +1852,14 @@ paths:
 
         **Point-in-time read**: `at` returns a `Set` for each key that existed at that time. These lines restore the
         keys on a new server. `at` and `undo` need the permission `write`. `at` accepts no other parameters than
-        `prefix` and `consistency`. `undo` also accepts `limit` and `next`. During a long search, both send empty lines
-        as heartbeats. If the search then fails, the response ends without a `Mark`. Heartbeats come about every 2
-        seconds. Both leave out the keys of other shards. Both get 410 for a time at which a restore was unfinished.
+        `prefix` and `consistency`. `undo` also accepts `limit`, `next` and `deleted`. During a long search, both send
+        empty lines as heartbeats. If the search then fails, the response ends without a `Mark`. Heartbeats come about
+        every 2 seconds. Both leave out the keys of other shards. Both get 410 for a time at which a restore was
+        unfinished.
+
+        **Diff**: `diff` returns a `Diff` line for each key whose value or attributes differ from that time, in key order,
+        and then a `Mark`. Unlike an undo plan, it includes locks, and old values whose TTL is over by now. It accepts
+        `until`, `include`, `prefix`, `limit`, `next` and `consistency`, and otherwise follows the rules of `undo`.
 
         `--watchers-max` limits the number of clients that read the feed. Beyond that limit, and while the server starts
         or stops, the response is 503. Beyond `--user-streams` it is 429. `EventSource` gives up after any error status,
@@ -1873,6 +1878,10 @@ paths:
         - $ref: '#/components/parameters/UndoNext'
         - $ref: '#/components/parameters/At'
         - $ref: '#/components/parameters/Consistency'
+        - $ref: '#/components/parameters/UndoDeleted'
+        - $ref: '#/components/parameters/Diff'
+        - $ref: '#/components/parameters/DiffUntil'
+        - $ref: '#/components/parameters/DiffInclude'
       responses:
         '200':
           $ref: '#/components/responses/Changes'
@@ -1918,6 +1927,10 @@ paths:
         - $ref: '#/components/parameters/UndoNext'
         - $ref: '#/components/parameters/At'
         - $ref: '#/components/parameters/Consistency'
+        - $ref: '#/components/parameters/UndoDeleted'
+        - $ref: '#/components/parameters/Diff'
+        - $ref: '#/components/parameters/DiffUntil'
+        - $ref: '#/components/parameters/DiffInclude'
       responses:
         '200':
           $ref: '#/components/responses/Changes'
@@ -2077,6 +2090,118 @@ paths:
         - $ref: '#/components/parameters/Prefix'
         - $ref: '#/components/parameters/Follow'
         - $ref: '#/components/parameters/Durability'
+        - $ref: '#/components/parameters/Consistency'
+      responses:
+        '204':
+          $ref: '#/components/responses/Options'
+        '400':
+          $ref: '#/components/responses/BadRequest'
+        '401':
+          $ref: '#/components/responses/TokenRequired'
+        '414':
+          $ref: '#/components/responses/TooLong'
+        '417':
+          $ref: '#/components/responses/ExpectationFailed'
+        '421':
+          $ref: '#/components/responses/HostNotServed'
+        '431':
+          $ref: '#/components/responses/HeadersTooLarge'
+        '501':
+          $ref: '#/components/responses/NotImplemented'
+        '503':
+          $ref: '#/components/responses/Unavailable'
+  /history:
+    get:
+      operationId: getHistory
+      tags: [changes]
+      summary: List who has changed the keys with a prefix, newest change first.
+      description: |
+        The log of a prefix: every change that the server still has, with its revision, time, writer and size. It needs
+        the permission `write`, and has only the keys that the token may write. `partial` says if it may lack changes.
+
+        The work for a page is bounded. So a page may be short or empty, and still have `next`. Go on until `next` is
+        null. To see what the changes did, use `diff` of `/changes`.
+
+        Each shard has its own history. A request is proxied if one other shard owns all keys with the prefix. Otherwise
+        the log has only the keys of this shard. A server whose version lacks this path responds with 404.
+      parameters:
+        - $ref: '#/components/parameters/Prefix'
+        - $ref: '#/components/parameters/LogSince'
+        - $ref: '#/components/parameters/LogUntil'
+        - $ref: '#/components/parameters/LogBy'
+        - $ref: '#/components/parameters/LogInclude'
+        - $ref: '#/components/parameters/LogLimit'
+        - $ref: '#/components/parameters/LogNext'
+        - $ref: '#/components/parameters/Consistency'
+      responses:
+        '200':
+          $ref: '#/components/responses/Log'
+        '400':
+          $ref: '#/components/responses/BadRequest'
+        '401':
+          $ref: '#/components/responses/TokenRequired'
+        '403':
+          $ref: '#/components/responses/NotAllowed'
+        '414':
+          $ref: '#/components/responses/TooLong'
+        '417':
+          $ref: '#/components/responses/ExpectationFailed'
+        '421':
+          $ref: '#/components/responses/HostNotServed'
+        '429':
+          $ref: '#/components/responses/TooManyRequests'
+        '431':
+          $ref: '#/components/responses/HeadersTooLarge'
+        '500':
+          $ref: '#/components/responses/ReadFailed'
+        '501':
+          $ref: '#/components/responses/NotImplemented'
+        '503':
+          $ref: '#/components/responses/Unavailable'
+    head:
+      operationId: headHistory
+      tags: [changes]
+      summary: The same as GET, without the body.
+      parameters:
+        - $ref: '#/components/parameters/Prefix'
+        - $ref: '#/components/parameters/LogSince'
+        - $ref: '#/components/parameters/LogUntil'
+        - $ref: '#/components/parameters/LogBy'
+        - $ref: '#/components/parameters/LogInclude'
+        - $ref: '#/components/parameters/LogLimit'
+        - $ref: '#/components/parameters/LogNext'
+        - $ref: '#/components/parameters/Consistency'
+      responses:
+        '200':
+          $ref: '#/components/responses/Log'
+        '400':
+          $ref: '#/components/responses/BadRequest'
+        '401':
+          $ref: '#/components/responses/TokenRequired'
+        '403':
+          $ref: '#/components/responses/NotAllowed'
+        '414':
+          $ref: '#/components/responses/TooLong'
+        '417':
+          $ref: '#/components/responses/ExpectationFailed'
+        '421':
+          $ref: '#/components/responses/HostNotServed'
+        '429':
+          $ref: '#/components/responses/TooManyRequests'
+        '431':
+          $ref: '#/components/responses/HeadersTooLarge'
+        '500':
+          $ref: '#/components/responses/ReadFailed'
+        '501':
+          $ref: '#/components/responses/NotImplemented'
+        '503':
+          $ref: '#/components/responses/Unavailable'
+    options:
+      operationId: historyOptions
+      tags: [changes]
+      summary: List the supported methods; also for CORS preflight requests.
+      parameters:
+        - $ref: '#/components/parameters/Prefix'
         - $ref: '#/components/parameters/Consistency'
       responses:
         '204':
@@ -4041,7 +4166,8 @@ components:
       description: |
         Point-in-time read: the state after the last change up to this point. Give a time ago (`7d`, `1h30m`), a date in
         UTC, an RFC 3339 time, or a revision, also as a quoted ETag. A time needs `Z` or its offset. The seconds are
-        optional, and a space may stand for the `T` or the `+`.
+        optional, and a space may stand for the `T` or the `+`. A revision inside a transaction means its end. `42~`
+        means just before revision 42, and before its whole transaction.
 
         A time before a backup was restored into the store gets 410. So does a time that a wrong clock has made
         ambiguous. A revision inside a gap that the store has skipped gets 400. A time is ambiguous if it matches
@@ -4081,18 +4207,118 @@ components:
       name: limit
       in: query
       required: false
-      description: 'With `undo`: the maximum number of keys on a page. Without it, the response has all keys.'
+      description: |
+        With `undo` or `diff`: the maximum number of keys on a page. Without it, the response has all keys.
       schema:
         type: integer
         minimum: 1
         maximum: 1000000
-      x-depends-on: whether `undo` is there
+      x-depends-on: whether `undo` or `diff` is there
     UndoNext:
       name: next
       in: query
       required: false
       description: |
-        With `undo`: the value of `next` in the `Mark` of the previous page.
+        With `undo` or `diff`: the value of `next` in the `Mark` of the previous page.
+      schema:
+        type: string
+      x-depends-on: the previous page
+    UndoDeleted:
+      name: deleted
+      in: query
+      required: false
+      allowEmptyValue: true
+      description: |
+        With `undo`: bring back only the keys that have no value now, and leave all others as they are.
+      schema:
+        type: boolean
+      x-depends-on: whether `undo` is there
+    Diff:
+      name: diff
+      in: query
+      required: false
+      description: |
+        Return the keys that were added, changed or deleted since this time or revision. The formats are those of `at`.
+      schema:
+        type: [string, integer]
+      example: 2h
+      x-depends-on: the time, and how far the history reaches
+    DiffUntil:
+      name: until
+      in: query
+      required: false
+      description: |
+        With `diff`: compare with the state at this later time or revision, not with the present one. An expiry then
+        counts from its `Expire` line, unless the value was written in between.
+      schema:
+        type: [string, integer]
+      x-depends-on: whether `diff` is there
+    DiffInclude:
+      name: include
+      in: query
+      required: false
+      description: |
+        With `diff`: `value` adds the old and the new value, unless it is longer than 1 MiB.
+      schema:
+        type: string
+        enum: [value]
+      x-depends-on: whether `diff` is there
+    LogSince:
+      name: since
+      in: query
+      required: false
+      description: |
+        Only changes after this time or revision. The formats are those of `at`.
+      schema:
+        type: [string, integer]
+      example: 1d
+      x-depends-on: the time
+    LogUntil:
+      name: until
+      in: query
+      required: false
+      description: |
+        Only changes up to this time or revision. It must not come before `since`.
+      schema:
+        type: [string, integer]
+      x-depends-on: the time, and `since`
+    LogBy:
+      name: by
+      in: query
+      required: false
+      description: |
+        Only the changes of the writer with exactly this name.
+      schema:
+        type: string
+        minLength: 1
+      example: deploy
+    LogInclude:
+      name: include
+      in: query
+      required: false
+      description: |
+        `value` adds the value of each `Set`, unless it is longer than 1 MiB.
+      schema:
+        type: string
+        enum: [value]
+    LogLimit:
+      name: limit
+      in: query
+      required: false
+      description: |
+        The maximum number of changes on a page.
+      schema:
+        type: integer
+        minimum: 1
+        maximum: 1000
+        default: 100
+    LogNext:
+      name: next
+      in: query
+      required: false
+      description: |
+        The value of `next` on the previous page. Repeat the other parameters. The cursor holds the range, so an age
+        in `since` or `until` does not drift.
       schema:
         type: string
       x-depends-on: the previous page
@@ -5572,9 +5798,9 @@ components:
           $ref: '#/components/headers/GzipEncoding'
         Aryavarth-History-Except:
           description: |
-            With `undo` or `at`: the prefixes that the response leaves out, because `--history-except` has dropped their
-            history of that time. Percent-encoded, and separated by commas. Names only prefixes below which the caller
-            may write some key. Absent if there are none.
+            With `undo`, `diff` or `at`: the prefixes that the response leaves out, because `--history-except` has dropped
+            their history of that time. Percent-encoded, and separated by commas. Names only prefixes below which the
+            caller may write some key. Absent if there are none.
           schema:
             type: string
           example: counters/,sessions/
@@ -5604,6 +5830,7 @@ components:
             anyOf:
               - $ref: '#/components/schemas/Change'
               - $ref: '#/components/schemas/ExportedKey'
+              - $ref: '#/components/schemas/Difference'
           examples:
             all:
               value: |
@@ -5628,6 +5855,51 @@ components:
                 id: 9
                 data: {"seq":9,"time":1763796000456,"cmd":"Mark","store":2617428344422096,"crc":"e6be2a0e"}
 
+    Log:
+      description: A page of the log of a prefix.
+      headers:
+        Cache-Control:
+          $ref: '#/components/headers/CacheControl'
+        Content-Encoding:
+          $ref: '#/components/headers/GzipEncoding'
+        X-Content-Type-Options:
+          $ref: '#/components/headers/ContentTypeOptions'
+        Vary:
+          $ref: '#/components/headers/Vary'
+        Aryavarth-Seq:
+          $ref: '#/components/headers/AryavarthSeq'
+        X-Request-Id:
+          $ref: '#/components/headers/RequestId'
+        Server-Timing:
+          $ref: '#/components/headers/ServerTiming'
+        Access-Control-Allow-Origin:
+          $ref: '#/components/headers/AllowOrigin'
+        Access-Control-Expose-Headers:
+          $ref: '#/components/headers/ExposeHeaders'
+        Timing-Allow-Origin:
+          $ref: '#/components/headers/TimingAllowOrigin'
+      content:
+        application/json:
+          schema:
+            $ref: '#/components/schemas/Log'
+          examples:
+            page:
+              value:
+                since: null
+                partial: []
+                changes:
+                  - key: a/workers
+                    seq: 1042
+                    cmd: Set
+                    size: 1
+                    modified: '2027-01-04T14:02:11.204Z'
+                    by: deploy
+                  - key: a/debug
+                    seq: 1041
+                    cmd: Rm
+                    modified: '2027-01-04T14:02:11.198Z'
+                    by: deploy
+                next: null
     Changed:
       description: |
         All changes were applied. For a transaction, `seqs` has the new revision of each key, and null for a `Check` and
@@ -8096,7 +8368,7 @@ components:
         next:
           type: string
           description: |
-            `Mark` of an undo plan with `limit`: the parameter `next` of the next page. Absent on the last page.
+            `Mark` of an undo plan or diff with `limit`: the parameter `next` of the next page. Absent on the last page.
         durable:
           $ref: '#/components/schemas/Count'
           description: Internal to the log. Clients can ignore it.
@@ -8568,6 +8840,150 @@ components:
           type: object
           additionalProperties:
             type: string
+    Log:
+      type: object
+      required: [since, partial, changes, next]
+      properties:
+        since:
+          type: [string, 'null']
+          format: date-time
+          description: |
+            The history of the prefix begins after this time. `null` if it reaches back to the store's beginning.
+        partial:
+          type: array
+          description: |
+            Why the log may lack changes of the requested range. Empty if it has all. A later page may have more reasons.
+          items:
+            $ref: '#/components/schemas/LogGap'
+        changes:
+          type: array
+          description: The highest revision comes first.
+          items:
+            $ref: '#/components/schemas/LoggedChange'
+        next:
+          type: [string, 'null']
+          description: 'The pagination cursor: pass it to get the next page. Null on the last page.'
+    LogGap:
+      type: object
+      required: [reason]
+      properties:
+        reason:
+          type: string
+          description: |
+            - `retention`: changes up to `since` were dropped. Those that are still stored are listed all the same.
+            - `excepted`: the same for the keys with `prefix`, because of `--history-except`.
+            - `restored`: a backup was restored at `since`, and a backup has no history.
+            - `moved`: keys came from another shard at `since`, without their history.
+            - `elsewhere`: another shard owns some of the keys.
+            - `permission`: the token may write only some of the keys.
+
+            Later versions may add reasons.
+        since:
+          type: string
+          format: date-time
+        prefix:
+          type: string
+        prefix_b64:
+          type: string
+          contentEncoding: base64
+    LoggedChange:
+      type: object
+      description: A `KeyVersion` with its key. Has either `key` or `key_b64`.
+      required: [seq, cmd]
+      properties:
+        key:
+          type: string
+        key_b64:
+          type: string
+          contentEncoding: base64
+        seq:
+          $ref: '#/components/schemas/Count'
+          description: The revision of the change. Pass it as `at` to get the value.
+        cmd:
+          type: string
+          enum: [Set, Rm, Expire]
+        modified:
+          type: string
+          format: date-time
+        by:
+          type: string
+          description: The name of the token that made the change.
+        size:
+          $ref: '#/components/schemas/Count'
+        type:
+          type: string
+        encoding:
+          type: string
+        expires:
+          type: string
+          format: date-time
+        meta:
+          type: object
+          additionalProperties:
+            type: string
+        value:
+          type: string
+          description: With `include=value`, if the value is valid UTF-8 without U+0000.
+        value_b64:
+          type: string
+          contentEncoding: base64
+          description: With `include=value`, if the value has other bytes.
+    Difference:
+      type: object
+      description: A line of a diff. Has either `key` or `key_b64`.
+      required: [cmd, old, new]
+      properties:
+        cmd:
+          type: string
+          enum: [Diff]
+        key:
+          type: string
+        key_b64:
+          type: string
+          contentEncoding: base64
+        old:
+          $ref: '#/components/schemas/ComparedValue'
+          description: Null if the key was added.
+        new:
+          $ref: '#/components/schemas/ComparedValue'
+          description: Null if the key was deleted, or has expired.
+    ComparedValue:
+      type: [object, 'null']
+      description: The `KeyVersion` that has set the value.
+      required: [seq, cmd]
+      properties:
+        seq:
+          $ref: '#/components/schemas/Count'
+          description: The revision of the change. Pass it as `at` to get the value.
+        cmd:
+          type: string
+          enum: [Set, Rm, Expire]
+        modified:
+          type: string
+          format: date-time
+        by:
+          type: string
+          description: The name of the token that made the change.
+        size:
+          $ref: '#/components/schemas/Count'
+        type:
+          type: string
+        encoding:
+          type: string
+        expires:
+          type: string
+          format: date-time
+        meta:
+          type: object
+          additionalProperties:
+            type: string
+        value:
+          type: string
+          description: With `include=value`, if the value is valid UTF-8 without U+0000.
+        value_b64:
+          type: string
+          contentEncoding: base64
+          description: With `include=value`, if the value has other bytes.
     ListedKeyOnly:
       type: object
       description: 'With `Prefer: keys-only`. Has either `key` or `key_b64`.'

@@ -117,7 +117,7 @@ static struct ary_history *open_history(void)
 /* A read of KEY at SEQ ends with STATUS. If that is OK, it gets VALUE. */
 static void expect_at(const char *key, uint64_t seq, enum ary_status status, const char *value)
 {
-	const struct ary_point_in_time when = {true, seq};
+	const struct ary_point_in_time when = {.is_seq = true, .number = seq};
 	struct ary_history *history = open_history();
 	struct ary_history_point at;
 	struct ary_value found;

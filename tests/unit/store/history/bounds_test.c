@@ -49,7 +49,7 @@ static enum ary_status drain(struct ary_history_changes *changes, struct ary_buf
 
 static struct ary_history_changes *open_undo(struct ary_history *history, uint64_t seq)
 {
-	const struct ary_history_changes_options options = {.when = {true, seq}, .is_undo = true};
+	const struct ary_history_changes_options options = {.when = {.is_seq = true, .number = seq}, .kind = ARY_HISTORY_UNDO};
 	struct ary_history_changes *changes;
 
 	assert_int_equal(ary_history_changes_open(history, &options, &changes, NULL), ARY_OK);
@@ -135,8 +135,8 @@ TEST_WITH(undo_plan_of_35_keys_takes_four_calls_with_a_limit_of_10_keys_per_call
 	  store_test_teardown)
 {
 	struct store_test *test = *state;
-	const struct ary_history_changes_options options = {.when = {true, 0},
-							    .is_undo = true,
+	const struct ary_history_changes_options options = {.when = {.is_seq = true, .number = 0},
+							    .kind = ARY_HISTORY_UNDO,
 							    .keys_max = 10};
 	struct ary_history_changes *changes;
 	struct ary_buf lines = {0};
@@ -159,8 +159,8 @@ TEST_WITH(undo_obeys_its_memory_budget_and_stops_when_abandoned, store_test_setu
 {
 	struct store_test *test = *state;
 	struct ary_budget budget;
-	const struct ary_history_changes_options options = {.when = {true, 0},
-							    .is_undo = true,
+	const struct ary_history_changes_options options = {.when = {.is_seq = true, .number = 0},
+							    .kind = ARY_HISTORY_UNDO,
 							    .budget = &budget};
 	struct ary_history_changes *changes;
 	struct ary_buf lines = {0};

@@ -31,8 +31,8 @@ static void set_at(struct store_test *test, uint64_t time_ms, const char *key, c
 static void expect_at(struct store_test *test, uint64_t time_ms, const char *key, const char *value)
 {
 	const struct ary_history_changes_options options = {.when = {.number = time_ms},
-							    .is_undo = true,
-							    .prefix = ary_bytes_of(key)};
+							    .kind = ARY_HISTORY_UNDO,
+							    .keys.prefix = ary_bytes_of(key)};
 	enum ary_status expected = value != NULL ? ARY_OK : ARY_FORGOTTEN;
 	struct ary_history_changes *changes = NULL;
 	struct ary_history_point at;
@@ -42,7 +42,7 @@ static void expect_at(struct store_test *test, uint64_t time_ms, const char *key
 	assert_int_equal(ary_history_open(test->store, NULL, &history, NULL), ARY_OK);
 	enum ary_status status = ary_history_resolve(history, &options.when, &at, NULL);
 	if (status == ARY_OK)
-		status = ary_history_get(history, options.prefix, &at, &found, NULL);
+		status = ary_history_get(history, options.keys.prefix, &at, &found, NULL);
 	assert_int_equal(status, expected);
 	if (value != NULL) {
 		assert_true(ary_bytes_equal(found.value, ary_bytes_of(value)));

@@ -212,15 +212,15 @@ TEST_WITH(undo_and_export_skip_a_prefix_excluded_from_history_and_are_marked_par
 	store_test_compact(test);
 	store_test_reopen(test);
 	for (int i = 0; i < 2; i++) {
-		struct ary_history_changes_options options = {.when = revision(seq), .is_undo = i};
+		struct ary_history_changes_options options = {.when = revision(seq), .kind = i ? ARY_HISTORY_UNDO : ARY_HISTORY_EXPORT};
 		const char *text = lines(test, options, NULL);
 
 		assert_non_null(strstr(text, "\"old\""));
 		assert_non_null(strstr(text, "\"partial\":true"));
 		assert_null(strstr(text, "busy/"));
-		options.prefix = ary_bytes_of("q");
+		options.keys.prefix = ary_bytes_of("q");
 		assert_null(strstr(lines(test, options, NULL), "partial"));
-		options.prefix = ary_bytes_of("busy/k");
+		options.keys.prefix = ary_bytes_of("busy/k");
 		assert_string_equal(lines(test, options, NULL), GONE);
 		options.when = instant(since_ms);
 		assert_non_null(strstr(lines(test, options, NULL), "\"last\""));

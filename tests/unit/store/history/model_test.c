@@ -185,7 +185,7 @@ static bool read_lines(struct store_test *test, const struct ary_history_changes
 	}
 	ary_history_changes_close(changes);
 	/* Only the whole state needs what is written while it is read. */
-	if (status == ARY_FORGOTTEN && !options->is_undo)
+	if (status == ARY_FORGOTTEN && options->kind == ARY_HISTORY_EXPORT)
 		return false;
 	if (status != ARY_OK)
 		fail_msg("%s", err.text);
@@ -290,11 +290,11 @@ static bool try_point(struct store_test *test)
 	const char *prefix = prefixes[pick(5)];
 	struct ary_history_changes_options options = {
 		.when = {.is_seq = pick(2) == 0},
-		.is_undo = pick(3) > 0,
-		.prefix = ary_bytes_of(prefix),
+		.kind = pick(3) > 0 ? ARY_HISTORY_UNDO : ARY_HISTORY_EXPORT,
+		.keys.prefix = ary_bytes_of(prefix),
 		.keys_max = 1 + pick(8),
 	};
-	options.is_page = options.is_undo && pick(3) == 0;
+	options.is_page = options.kind == ARY_HISTORY_UNDO && pick(3) == 0;
 	bool written[KEYS] = {false};
 	struct ary_buf lines = {0};
 
@@ -306,11 +306,11 @@ static bool try_point(struct store_test *test)
 	is_reading = true;
 	bool is_known = read_pages(test, options, written, &lines);
 	is_reading = false;
-	if (is_known && options.is_undo && !options.is_page)
+	if (is_known && options.kind == ARY_HISTORY_UNDO && !options.is_page)
 		check_order(ary_buf_view(&lines));
 	if (!is_known)
 		assert_true(has_compacted);
-	else if (options.is_undo)
+	else if (options.kind == ARY_HISTORY_UNDO)
 		go_back(test, &at, prefix, ary_buf_view(&lines), written);
 	else
 		make_copy(&at, at.time_ms, prefix, ary_buf_view(&lines));
