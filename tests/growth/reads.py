@@ -33,10 +33,13 @@ LEVEL_TARGETS = [
     *("/changes?prefix=mine/" + query for query in [
         "", "&follow", "&after=now", "&after={recent}&store={store}&timeline={timeline}",
         "&lastEventId={recent}&consistency=stale", "&at={recent}", "&at={time}",
-        "&undo={recent}&limit=5&next=", "&undo={time}"]),
+        "&undo={recent}&limit=5&next=", "&undo={time}", "&at={old}", "&undo={old}&deleted",
+        "&diff={old}&until={recent}~&include=value"]),
+    *("/history?prefix=mine/" + query for query in [
+        "", "&since={old}&until={time}&by=admin&include=value&limit=5&next=&consistency=stale"]),
     "/whoami?required"]
-# These read all changes since the revision `old`.
-LINEAR_TARGETS = [f"/changes?prefix=mine/&{name}={{old}}" for name in ("after", "at", "undo")]
+# This reads all changes since the revision `old`.
+LINEAR_TARGETS = ["/changes?prefix=mine/&after={old}"]
 # These are not about keys, so only the admin asks, in one job.
 OTHER_TARGETS = [
     "/", "/aryavarth.js", "/browse", "/compact", "/docs", "/metrics",

@@ -66,6 +66,7 @@ static const struct row {
 	{"post /multiget", "/multiget", "grwaRWA"},
 	{"get /changes", "/changes?prefix=in/", "rwaRWA"},
 	{"post /changes", "/changes", "waWA"},
+	{"get /history", "/history?prefix=in/", "waWA"},
 	{"get /stats", "/stats", "sRWA"},
 	{"get /metrics", "/metrics", "sRWA"},
 	{"get /cluster", "/cluster", "sRWA"},

@@ -22,12 +22,12 @@ OPERATIONS = [
     for path, method, item, operation in DESCRIPTION.operations()]
 WEBDAV = [Operation(method, "/keys/{key}", {}) for method in ("PROPFIND", "MKCOL")]
 ABOUT_KEYS = [one for one in OPERATIONS
-              if one.path.startswith(("/keys", "/changes", "/multiget"))
+              if one.path.startswith(("/keys", "/changes", "/multiget", "/history"))
               and one.method != "OPTIONS"]
 # A request for many keys has more ways to go wrong than one for a single key.
 WEIGHTS = {("GET", "/keys"): 8, ("DELETE", "/keys"): 2, ("GET", "/changes"): 5,
            ("POST", "/changes"): 10, ("PUT", "/keys/{key}"): 4, ("POST", "/keys"): 2,
-           ("POST", "/multiget"): 3}
+           ("POST", "/multiget"): 3, ("GET", "/history"): 3}
 # Any request may have these headers. The first five are those that shards send to each other.
 COMMON_HEADERS = (
     "Aryavarth-Permissions", "Aryavarth-Passes", "Aryavarth-Store", "Aryavarth-Store-Passes",
@@ -37,9 +37,10 @@ COMMON_HEADERS = (
 CHANCES = {"prefix": 0.8, "incr": 0.9, "confirm": 0.7, "Aryavarth-Meta-Author": 0.3, "lock": 0.2,
            "Aryavarth-Permissions": 0.15, "Accept": 0.15, "undo": 0.2, "at": 0.15, "limit": 0.15,
            "include": 0.3, "reverse": 0.2, "count": 0.15, "shards": 0.12, "Aryavarth-Store": 0.02,
-           "contains": 0.2}
+           "contains": 0.2, "diff": 0.15}
 # A parameter that is refused without another one.
-NEEDS = {"renew": "lock", "fence": "ID", "min": "incr", "max": "incr", "If-Range": "Range"}
+NEEDS = {"renew": "lock", "fence": "ID", "min": "incr", "max": "incr", "If-Range": "Range",
+         "deleted": "undo", "until": "diff", "include": "diff"}
 VALUES = {
     "ttl": ["90m", "none"], "limit": [1, 2, 1000],
     "include": ["meta", "value", "meta,value", "by", "meta,by"],
@@ -60,7 +61,7 @@ VALUES = {
     **dict.fromkeys(("add", "remove", "replace", "by", "lead"), ["127.0.0.1:1"]),
     **dict.fromkeys(("reverse", "count", "confirm", "history", "fence", "lock", "renew", "follow",
                      "full", "copy", "required", "verbose", "reads", "traffic", "restoring",
-                     "memory", "progress", "room"), [""]),
+                     "memory", "progress", "room", "deleted"), [""]),
     "exclude": ["data"], "contains": ["/", "N", "JSON", "places", "nowhere"]}
 PLACES = '{"p/":{"state":"away","at":"http://127.0.0.1:1","move":1}}'
 FORM_TYPE = "multipart/form-data; boundary=cut"
@@ -198,6 +199,8 @@ class Neighbour:
         """A forged `next`, in the form that PATH has."""
         if path == "/changes":
             return f"{self.number()}.{self.known.time_ms}.{in_base64(self.key()).rstrip('=')}"
+        if path == "/history":
+            return f"{self.number()}.{self.pick(0, self.number())}.{self.time()}.0"
         if path != "/keys":
             return str(self.number())
         kind, key = self.pick(b"k", b"p", b"s"), self.key().encode()
@@ -219,8 +222,11 @@ class Neighbour:
             return self.prefix()
         if name in ("after", "lastEventId", "Last-Event-ID"):
             return self.number()
-        if name in ("at", "undo"):
-            return self.pick(self.number(), max(self.known.revision - 40, 0), "1h")
+        if name in ("at", "undo", "diff", "since", "until"):
+            return self.pick(self.number(), max(self.known.revision - 40, 0), "1h",
+                             f"{self.number()}~")
+        if path in ("/history", "/changes") and name in ("by", "include"):
+            return "value" if name == "include" else self.pick("admin", "limited")
         if name in ("move", "store", "timeline", "Aryavarth-Store"):
             return self.pick(1, *self.known.numbers * 2)
         if name in ("If-Match", "If-None-Match", "If-Range"):
@@ -287,7 +293,7 @@ class Neighbour:
         area = self.caller.own[0]
         key = area.folder() + ("count" if method == "POST" else "json")
         query = [("incr", 1)] if "{key" in path and method == "POST" else []
-        if path in ("/keys", "/changes") and "prefix" in operation.parameters:
+        if path in ("/keys", "/changes", "/history") and "prefix" in operation.parameters:
             query = [("prefix", area.folder())]
         change = {"cmd": "Set", "key": key, "value": area.secret}
         body = json.dumps([key] if path == "/multiget" else change).encode()

@@ -25,6 +25,8 @@ TEST(revisions_durations_and_timestamps_parse_as_points_in_time)
 		{"17", {.is_seq = true, .number = 17}},
 		{"\"17\"", {.is_seq = true, .number = 17}},
 		{"W/\"17\"", {.is_seq = true, .number = 17}},
+		{"17~", {.is_seq = true, .number = 17, .is_before = true}},
+		{"\"17\"~", {.is_seq = true, .number = 17, .is_before = true}},
 		{"1h30m", {.number = NOW_MS - 90 * 60000}},
 		{"1h05m0s", {.number = NOW_MS - 65 * 60000}},
 		{"1.5h", {.number = NOW_MS - 90 * 60000}},
@@ -56,7 +58,8 @@ TEST(revisions_durations_and_timestamps_parse_as_points_in_time)
 		if (ary_point_in_time_parse(ary_bytes_of(rows[i].text), NOW_MS, &when, &err) !=
 		    ARY_OK)
 			fail_msg("%s %s", rows[i].text, err.text);
-		if (when.is_seq != rows[i].when.is_seq || when.number != rows[i].when.number)
+		if (when.is_seq != rows[i].when.is_seq || when.number != rows[i].when.number ||
+		    when.is_before != rows[i].when.is_before)
 			fail_msg("%s: %llu", rows[i].text, (unsigned long long)when.number);
 	}
 }
@@ -71,6 +74,10 @@ TEST(malformed_or_future_points_in_time_are_refused)
 		"1800.0",
 		"1.h",
 		"017",
+		"~",
+		"17~~",
+		"17~1",
+		"2h~",
 		"2026-12",
 		"2026-13-01",
 		"2026-00-10",

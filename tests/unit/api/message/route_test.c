@@ -45,6 +45,7 @@ static const struct row rows[] = {
 	{"/multiget",
 	 "POST, OPTIONS",
 	 {405, 405, 405, 400, 405, 204, 405, 405, 405, 501, 501, 501}},
+	{"/history", GET_ALLOW, GET_ROW},
 	{"/stats", GET_ALLOW, GET_ROW},
 	{"/metrics", GET_ALLOW, GET_ROW},
 	/* The store is not replicated. */

@@ -49,7 +49,8 @@ static enum ary_status drain(struct ary_history_changes *changes, struct ary_buf
 
 static struct ary_history_changes *open_undo(struct ary_history *history, uint64_t seq)
 {
-	const struct ary_history_changes_options options = {.when = {.is_seq = true, .number = seq}, .kind = ARY_HISTORY_UNDO};
+	const struct ary_history_changes_options options = {.when = {.is_seq = true, .number = seq},
+							    .kind = ARY_HISTORY_UNDO};
 	struct ary_history_changes *changes;
 
 	assert_int_equal(ary_history_changes_open(history, &options, &changes, NULL), ARY_OK);

@@ -212,7 +212,9 @@ TEST_WITH(undo_and_export_skip_a_prefix_excluded_from_history_and_are_marked_par
 	store_test_compact(test);
 	store_test_reopen(test);
 	for (int i = 0; i < 2; i++) {
-		struct ary_history_changes_options options = {.when = revision(seq), .kind = i ? ARY_HISTORY_UNDO : ARY_HISTORY_EXPORT};
+		struct ary_history_changes_options options = {.when = revision(seq),
+							      .kind = i ? ARY_HISTORY_UNDO
+									: ARY_HISTORY_EXPORT};
 		const char *text = lines(test, options, NULL);
 
 		assert_non_null(strstr(text, "\"old\""));

@@ -19,6 +19,7 @@
 #include "lib/store/compaction.h"
 #include "lib/store/history.h"
 #include "lib/store/large.h"
+#include "lib/store/prefix_log.h"
 #include "lib/test.h"
 #include "log/filename.h"
 #include "store/compaction/compactor.h"
@@ -200,6 +201,8 @@ static void check_history(void)
 			fail_msg("%s", err.text);
 		check_versions(history, &known);
 		check_point_in_time(history, &known);
+		if (i % 3 == 0)
+			prefix_log_check(history, &known, &choices);
 		ary_history_close(history);
 	}
 	store_history_release(&known);
@@ -218,7 +221,7 @@ static bool spoil(struct ary_buf *bytes)
 		return false;
 	if (way == 1 && bytes->size > 0)
 		bytes->size = draw(bytes->size);
-	/* The last bytes are entries, but most are those of heads. */
+	/* The last bytes are those of a directory. */
 	if (way == 2 && bytes->size > 0)
 		bytes->data[bytes->size - 1 - draw(bytes->size < 60 ? bytes->size : 60)] ^= 4;
 	if (way == 3 && bytes->size > 0)

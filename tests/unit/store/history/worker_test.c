@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: callers take turns on the history thread, however many queries each has. */
+/* Promise: callers take turns on the history thread, however many queries each has. A long query
+ * lets shorter ones run inside it. */
 /* Tier: tsan */
 #include <string.h>
 
@@ -48,4 +49,84 @@ TEST_WITH(queries_are_served_round_robin_by_caller, store_test_setup, store_test
 	ary_latch_open(&queued);
 	ary_latch_wait_and_release(&done);
 	assert_string_equal(order, "ab--abaa");
+}
+
+TEST(only_a_shorter_query_or_a_much_younger_stream_may_interrupt)
+{
+	static const struct ary_history_query key = {.length = ARY_HISTORY_LENGTH_KEY};
+	static const struct ary_history_query page = {.length = ARY_HISTORY_LENGTH_PAGE};
+	static const struct ary_history_query young = {.length = ARY_HISTORY_LENGTH_STREAM};
+	static const struct ary_history_query old = {.length = ARY_HISTORY_LENGTH_STREAM,
+						     .yields = 1000};
+	static const struct ary_history_query slow_key = {.length = ARY_HISTORY_LENGTH_KEY,
+							  .yields = 1000};
+
+	assert_true(ary_history_may_interrupt(&key, &page, true));
+	assert_true(ary_history_may_interrupt(&key, &young, true));
+	assert_true(ary_history_may_interrupt(&page, &young, true));
+	assert_true(ary_history_may_interrupt(&young, &old, false));
+	assert_false(ary_history_may_interrupt(&young, &old, true));
+	assert_false(ary_history_may_interrupt(&old, &young, false));
+	assert_false(ary_history_may_interrupt(&old, &old, false));
+	assert_false(ary_history_may_interrupt(&page, &page, false));
+	assert_false(ary_history_may_interrupt(&young, &slow_key, false));
+	assert_false(ary_history_may_interrupt(&key, &slow_key, false));
+}
+
+/* A query that yields `yields_wanted` times, and notes its letter when it ends. */
+struct yielding {
+	struct ary_history_query query; /* must be first */
+	struct ary_store *store;
+	char letter;
+	unsigned yields_wanted;
+	unsigned delays;
+};
+
+static void note_delay(struct ary_history_query *query)
+{
+	((struct yielding *)(void *)query)->delays++;
+}
+
+static void yield_and_answer(struct ary_history_query *query, const atomic_bool *stopped,
+			     const struct ary_error *err)
+{
+	const struct yielding *own = (struct yielding *)(void *)query;
+
+	(void)stopped;
+	(void)err;
+	if (own->letter == 'L')
+		ary_latch_wait_and_release(&queued);
+	for (unsigned i = 0; i < own->yields_wanted; i++)
+		ary_history_worker_yield(own->store);
+	order[strlen(order)] = own->letter;
+	if (own->letter == 'L')
+		ary_latch_open(&done);
+}
+
+TEST_WITH(queries_behind_a_long_stream_end_before_it_shortest_first, store_test_setup,
+	  store_test_teardown)
+{
+	struct store_test *test = *state;
+	struct yielding queries[] = {
+		{.query.length = ARY_HISTORY_LENGTH_STREAM, .letter = 'L', .yields_wanted = 1000},
+		{.query.length = ARY_HISTORY_LENGTH_STREAM, .letter = 's', .yields_wanted = 5},
+		{.query.length = ARY_HISTORY_LENGTH_PAGE, .letter = 'p', .yields_wanted = 2},
+		{.query.length = ARY_HISTORY_LENGTH_KEY, .letter = 'k'},
+	};
+
+	store_test_open(test);
+	memset(order, 0, sizeof(order));
+	ary_latch_init(&queued);
+	ary_latch_init(&done);
+	for (size_t i = 0; i < sizeof(queries) / sizeof(queries[0]); i++) {
+		queries[i].query.answer = yield_and_answer;
+		queries[i].query.on_delay = note_delay;
+		queries[i].store = test->store;
+		ary_history_worker_submit(test->store, &queries[i].query);
+	}
+	ary_latch_open(&queued);
+	ary_latch_wait_and_release(&done);
+	assert_string_equal(order, "kpsL");
+	/* So the interrupted stream can send its heartbeats. */
+	assert_int_equal(queries[0].delays, 5 + 2);
 }
