@@ -428,9 +428,11 @@ static void run_compaction(struct ary_store *store)
 		err.status = ary_compaction_run(store, store->compactor->effort, &outcome, &err);
 	if (!atomic_load(&store->read_only))
 		ary_archive_trim(store);
-	/* After a full compaction, remove SNAPSHOT: it may still have the names of deleted keys. */
+	/* After a full compaction, remove the caches that may still have the names of deleted keys. */
 	if (err.status == ARY_OK && store->compactor->effort == ARY_EFFORT_FULL)
 		err.status = ary_snapshot_remove(store, &err);
+	if (err.status == ARY_OK && store->compactor->effort == ARY_EFFORT_FULL)
+		err.status = ary_key_index_builder_erase(store, &err);
 	if (outcome.postponed_segments > 0)
 		ary_diag(ARY_DIAG_INFO, "compaction_postponed",
 			 "logs=%zu hint=\"the disk has no room to archive their old values, which "

@@ -258,18 +258,22 @@ struct sweep {
 	struct ary_dir *dir;
 	const struct ary_key_index_builder *builder;
 	bool has_removed;
+	struct ary_error failure; /* of the last removal that has failed; its status may be OK */
 };
 
 static bool sweep_file(void *context, const char *name)
 {
 	struct sweep *sweep = context;
+	struct ary_error err;
 	if (!ary_filename_is_key_index(name))
 		return true;
 	struct ary_key_index_note *note = find_note(sweep->builder, name);
 	if (note != NULL)
 		note->is_present = true;
-	else if (ary_dir_unlink_if_there(sweep->dir, name, NULL) == ARY_OK)
+	else if (ary_dir_unlink_if_there(sweep->dir, name, &err) == ARY_OK)
 		sweep->has_removed = true;
+	else
+		sweep->failure = err;
 	return true;
 }
 
@@ -288,13 +292,31 @@ static bool sweep_tables(struct ary_store *store, const struct ary_key_index_bui
 	return false;
 }
 
-bool ary_key_index_builder_drop_all(struct ary_store *store)
+/* Removes all key indexes. NOT_FOUND if their folder does not exist. */
+static enum ary_status sweep_all(struct ary_store *store, struct sweep *out, struct ary_error *err)
 {
 	static const struct ary_key_index_builder none;
-	struct sweep sweep = {.builder = &none};
+	*out = (struct sweep){.builder = &none};
 	atomic_store(&store->key_index_bytes, 0);
-	return ary_archive_dir(store, false, &sweep.dir, NULL) == ARY_OK &&
-	       ary_dir_list(sweep.dir, sweep_file, &sweep, NULL) == ARY_OK && sweep.has_removed;
+	enum ary_status status = ary_archive_dir(store, false, &out->dir, err);
+	return status == ARY_OK ? ary_dir_list(out->dir, sweep_file, out, err) : status;
+}
+
+bool ary_key_index_builder_drop_all(struct ary_store *store)
+{
+	struct sweep sweep;
+	return sweep_all(store, &sweep, NULL) == ARY_OK && sweep.has_removed;
+}
+
+enum ary_status ary_key_index_builder_erase(struct ary_store *store, struct ary_error *err)
+{
+	struct sweep sweep;
+	enum ary_status status = sweep_all(store, &sweep, err);
+	if (status != ARY_OK)
+		return status == ARY_NOT_FOUND ? ARY_OK : status;
+	if (sweep.failure.status != ARY_OK)
+		return ary_fail(err, sweep.failure.status, "%s", sweep.failure.text);
+	return sweep.has_removed ? ary_store_sync_dir(store, sweep.dir, err) : ARY_OK;
 }
 
 /* A cache without history has no room for key indexes in the bound of its directory. */

@@ -10,6 +10,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "base/status.h"
+
 struct ary_history_source;
 struct ary_pacer;
 struct ary_store;
@@ -43,6 +45,10 @@ size_t ary_key_index_builder_run(struct ary_key_index_builder *builder, struct a
 /* Removes all key indexes, because writes need their space. Returns whether there were any. A later
  * pass builds them again. Threads: any. */
 bool ary_key_index_builder_drop_all(struct ary_store *store);
+
+/* Removes all key indexes durably, because they may have the names of deleted keys. IO. */
+ARY_MUST_CHECK enum ary_status ary_key_index_builder_erase(struct ary_store *store,
+							   struct ary_error *err);
 
 void ary_key_index_builder_release(struct ary_key_index_builder *builder);
 

@@ -459,7 +459,7 @@ TEST(a_store_that_has_become_small_keeps_no_key_index)
 	assert_non_null(sim_disk_find(&sim.disk, SIM_ARCHIVE "0.keys").bytes);
 
 	assert_int_equal(ary_compactor_start(store, NULL), ARY_OK);
-	assert_int_equal(compaction_run(store, true).status, ARY_OK);
+	assert_int_equal(compaction_run(store, false).status, ARY_OK);
 	ary_compactor_stop(store);
 	assert_false(ary_key_index_builder_is_needed(store));
 	assert_int_equal(ary_key_index_builder_run(&builder, store, &pacer, NULL), 0);
@@ -487,8 +487,8 @@ static size_t run_first_pass(void)
 	return built;
 }
 
-/* Leaves a closed store that has merged 0.log, but still has the key index of that segment. */
-static void leave_stale_key_index(void)
+/* Leaves a closed store that has indexed 0.log, and then merged it. */
+static void merge_indexed_segment(bool is_full)
 {
 	options.history_ms = 0;
 	options.key_index_block_bytes = 64 * 1024;
@@ -496,8 +496,20 @@ static void leave_stale_key_index(void)
 	open_store();
 	write_three_keys();
 	assert_true(run_first_pass() > 0);
-	assert_int_equal(compaction_run(store, true).status, ARY_OK);
+	assert_int_equal(compaction_run(store, is_full).status, ARY_OK);
 	assert_int_equal(ary_store_close(store, NULL), ARY_OK);
+}
+
+/* As in a command with --dir, no pass of the builder follows. */
+TEST(full_compaction_leaves_no_key_index_with_old_names)
+{
+	merge_indexed_segment(true);
+	assert_null(sim_disk_find(&sim.disk, SIM_ARCHIVE "0.keys").bytes);
+}
+
+static void leave_stale_key_index(void)
+{
+	merge_indexed_segment(false);
 	assert_non_null(sim_disk_find(&sim.disk, SIM_ARCHIVE "0.keys").bytes);
 }
 
