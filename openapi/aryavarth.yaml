@@ -8927,7 +8927,7 @@ components:
         value_b64:
           type: string
           contentEncoding: base64
-          description: With `include=value`, if the value has other bytes.
+          description: With `include=value`, if the value has other bytes, or would have over 2 MiB as JSON text.
     Difference:
       type: object
       description: A line of a diff. Has either `key` or `key_b64`.
@@ -8983,7 +8983,7 @@ components:
         value_b64:
           type: string
           contentEncoding: base64
-          description: With `include=value`, if the value has other bytes.
+          description: With `include=value`, if the value has other bytes, or would have over 2 MiB as JSON text.
     ListedKeyOnly:
       type: object
       description: 'With `Prefer: keys-only`. Has either `key` or `key_b64`.'

@@ -6,6 +6,7 @@
 #include "api/keys/value_headers.h"
 #include "api/list/list_writer.h"
 #include "api/message/date.h"
+#include "base/base64.h"
 #include "base/number.h"
 #include "log/json_string.h"
 
@@ -21,6 +22,23 @@ static const char *name_of(enum ary_op op)
 	return op == ARY_OP_RM ? "Rm" : "Expire";
 }
 
+/* Text whose escapes make it longer than this comes in base64. So a line of a diff, which has two
+ * values, stays below ARY_RECORD_LINE_BYTES_MAX. */
+enum { ESCAPED_BYTES_MAX = 2 * 1024 * 1024 };
+
+static bool append_value(struct ary_bytes value, struct ary_buf *out)
+{
+	const size_t size = ary_base64_size(value.size);
+
+	if (ary_json_string_escaped_bytes(value) <= ESCAPED_BYTES_MAX)
+		return append(out, ",") && ary_json_string_append_member(out, "value", value);
+	if (!append(out, ",\"value_b64\":\"") || !ary_buf_reserve(out, size + 1))
+		return false;
+	ary_base64_encode(value, out->data + out->size);
+	out->size += size;
+	return append(out, "\"");
+}
+
 static bool append_members(enum ary_op op, const struct ary_value *value, bool with_value,
 			   struct ary_buf *out)
 {
@@ -30,7 +48,7 @@ static bool append_members(enum ary_op op, const struct ary_value *value, bool w
 	       (value->by.size == 0 ||
 		(append(out, ",") && ary_json_string_append_member(out, "by", value->by))) &&
 	       (!with_value || op != ARY_OP_SET || !ary_list_shows_value(value) ||
-		(append(out, ",") && ary_json_string_append_member(out, "value", value->value)));
+		append_value(value->value, out));
 }
 
 bool ary_version_json_members(const struct ary_record *record, bool with_value, struct ary_buf *out)
