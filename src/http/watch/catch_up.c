@@ -432,11 +432,16 @@ static void fetch_next(struct ary_watchers *watchers, struct ary_watcher *watche
 /* Leaves `feed` NULL if memory runs out. */
 static void open_feed(struct ary_watchers *watchers, struct ary_watcher *watcher)
 {
+	const struct ary_grant *grant = watcher->topic->kind.grant;
+
 	watcher->feed = ary_feed_open(watchers->store, watcher->seq, ary_topic_name(watcher->topic),
 				      !are_events(watcher));
 	if (watcher->feed == NULL)
 		return;
 	ary_feed_set_filter(watcher->feed, ary_topic_keys(watcher->topic));
+	/* A live watch that has fallen behind is no resume. */
+	if (grant != NULL && !watcher->has_had_mark)
+		ary_feed_limit_history(watcher->feed, &grant->keys[ARY_PERMISSION_WRITE]);
 	/* A resync ends at the live feed's seq, which must not take the client back in time. */
 	if (watcher->allows_resync && watcher->may_reset && watcher->seq < watchers->live_seq)
 		ary_feed_allow_resync(watcher->feed);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/alloc.h"
+#include "base/number.h"
 #include "change/restoring.h"
 #include "store/core/log_cursor.h"
 #include "store/core/scan_prefixes.h"
@@ -34,6 +35,16 @@ struct ary_feed *ary_feed_open(struct ary_store *store, uint64_t after, struct a
 void ary_feed_set_filter(struct ary_feed *feed, const struct ary_prefixes *filter)
 {
 	feed->filter = filter;
+}
+
+void ary_feed_limit_history(struct ary_feed *feed, const struct ary_prefixes *exempt)
+{
+	struct ary_store *store = feed->store;
+	feed->guard = (struct ary_feed_guard){
+		.exempt = exempt,
+		.end_seq = ary_visibility_seq(store),
+		.old_ms = ary_less_u64(ary_clock_now_ms(store), store->options.tombstone_ms),
+	};
 }
 
 void ary_feed_allow_resync(struct ary_feed *feed)
@@ -97,11 +108,39 @@ static bool awaits_expire(struct ary_store *store, const struct ary_record *reco
 		       ARY_TTL_EXPIRED;
 }
 
-/* Whether FEED should emit RECORD to its consumer. Even after true, begin_large skips a large value
- * whose parts are gone. */
-static bool is_wanted(const struct ary_feed *feed, const struct ary_record *record)
+/* Whether GUARD hides RECORD, a change for the consumer, if its value is no longer current. Each
+ * record's time counts, not only the first one's, because a clock may have been set back. */
+static bool is_guarded(struct ary_feed_guard *guard, const struct ary_record *record)
+{
+	if (record->seq > guard->end_seq || ary_store_key_in_prefixes(guard->exempt, record->key))
+		return false;
+	guard->has_met_old = guard->has_met_old || record->time_ms <= guard->old_ms;
+	return guard->has_met_old;
+}
+
+/* Whether RECORD, the Set that FEED has just read, has its key's current value. */
+static bool is_current(const struct ary_feed *feed, const struct ary_record *record)
 {
 	struct ary_entry entry;
+	return feed->cursor.segments[feed->cursor.current].is_clean ||
+	       (ary_index_get(feed->store->index, record->key, &entry) && entry.seq == record->seq);
+}
+
+/* As is_wanted, in a PASS_FULL. */
+static bool is_wanted_in_full(struct ary_feed *feed, const struct ary_record *record)
+{
+	if (!is_guarded(&feed->guard, record) || record->op != ARY_OP_SET ||
+	    is_current(feed, record))
+		return true;
+	/* The change that has replaced the value may be after `end_seq`. */
+	feed->is_exact = false;
+	return false;
+}
+
+/* Whether FEED should emit RECORD to its consumer. Even after true, begin_large skips a large value
+ * whose parts are gone. */
+static bool is_wanted(struct ary_feed *feed, const struct ary_record *record)
+{
 	bool is_removal = record->op == ARY_OP_RM || record->op == ARY_OP_EXPIRE;
 	if ((!is_removal && record->op != ARY_OP_SET) ||
 	    !ary_bytes_start_with(record->key, feed->prefix) ||
@@ -110,15 +149,14 @@ static bool is_wanted(const struct ary_feed *feed, const struct ary_record *reco
 	if (!is_removal && ary_placements_is_hidden(feed->store, record->key))
 		return false;
 	if (feed->pass == PASS_FULL)
-		return true;
+		return is_wanted_in_full(feed, record);
 	if (is_removal)
 		return !feed->is_initial;
 	/* The Set of an expired value may be skipped only for a consumer that had no data. Any
 	 * other consumer may have an older value of the key, which this Set must replace. */
 	if (feed->is_initial && awaits_expire(feed->store, record))
 		return false;
-	return feed->cursor.segments[feed->cursor.current].is_clean ||
-	       (ary_index_get(feed->store->index, record->key, &entry) && entry.seq == record->seq);
+	return is_current(feed, record);
 }
 
 /* Begins to emit a large value: takes a reference to its parts. LINE is its Set, which was just

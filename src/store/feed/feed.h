@@ -76,6 +76,12 @@ ARY_MUST_CHECK struct ary_feed *ary_feed_open(struct ary_store *store, uint64_t 
  * all keys that begin with the feed's prefix. */
 void ary_feed_set_filter(struct ary_feed *feed, const struct ary_prefixes *filter);
 
+/* For a consumer that may read the history only of the keys in EXEMPT (borrowed until close). From
+ * its first change that is older than `tombstone_ms`, FEED coalesces the other keys: it emits no
+ * value that has been replaced or removed. Changes after this call are not affected. Call this
+ * before the first item. */
+void ary_feed_limit_history(struct ary_feed *feed, const struct ary_prefixes *exempt);
+
 /* Lets FEED begin with RESET, if its values are far smaller than the log that a resume would scan.
  * Call this before the first item. */
 void ary_feed_allow_resync(struct ary_feed *feed);

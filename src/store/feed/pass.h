@@ -20,7 +20,8 @@
  * FULL: all segments are pinned, and all changes emitted. An earlier compaction may have dropped a
  * change because of a later one. `end_seq` is chosen so that the pass includes this later change
  * (see ary_log_cursor_pin). So the state at `end_seq` is exact, and MARK follows. Large values that
- * are replaced during the pass are pinned too, or fast writers could prevent each MARK.
+ * are replaced during the pass are pinned too, or fast writers could prevent each MARK. The
+ * `guard` can make a FULL pass coalesce some keys. Another FULL pass then leads to the MARK.
  *
  * A compaction that drops tombstones raises `purged_seq` to their highest seq before its output
  * enters the segment table. So a feed first pins segments, and then checks `purged_seq`. If that is
@@ -35,10 +36,19 @@ enum feed_pass {
 	PASS_INITIAL_DUE,
 };
 
+/* See ary_feed_limit_history. All zero: no limit. */
+struct ary_feed_guard {
+	const struct ary_prefixes *exempt;
+	uint64_t end_seq; /* the resume ends here, and later changes are live ones */
+	uint64_t old_ms;  /* a change up to this time is old */
+	bool has_met_old;
+};
+
 struct ary_feed {
 	struct ary_store *store;
 	struct ary_bytes prefix;
 	const struct ary_prefixes *filter; /* NULL: all keys */
+	struct ary_feed_guard guard;
 	uint64_t limit;
 	uint64_t seq; /* the consumer has all changes that it needs up to this seq */
 	/* The consumer's initial full copy has no key that was removed up to this seq. So it needs

@@ -10,6 +10,7 @@
 #include "lib/store/fixture.h"
 #include "lib/store/large.h"
 #include "lib/test.h"
+#include "store/core/state.h"
 #include "store/feed/feed.h"
 
 enum { TEXT_BYTES = 4096 };
@@ -381,6 +382,80 @@ TEST(feed_continues_after_out_of_memory)
 TEST(feed_continues_after_a_failed_read)
 {
 	try_failures(fail_read);
+}
+
+/* ---- A consumer without the permission for history ---- */
+
+static const uint64_t NOW_MS = UINT64_C(4000000000000);
+
+/* Opens a feed whose consumer may read the history of the keys below "own". */
+static struct ary_feed *open_limited(uint64_t after, struct ary_prefixes *own)
+{
+	struct ary_feed *feed = open_feed(after, "");
+
+	assert_true(ary_prefixes_add(own, ary_bytes_of("own")));
+	ary_feed_limit_history(feed, own);
+	return feed;
+}
+
+static void expect_limited(uint64_t after, const char *expected)
+{
+	struct ary_prefixes own = {0};
+	struct ary_feed *feed = open_limited(after, &own);
+
+	expect_all(feed, expected);
+	ary_feed_close(feed);
+	ary_prefixes_release(&own);
+}
+
+TEST(old_resume_coalesces_the_keys_whose_history_is_not_permitted)
+{
+	store.store->options.tombstone_ms = 1000;
+	fault_env_set_wall_ms(store.faults, NOW_MS);
+	uint64_t first = store_test_set(&store, "first", "1");
+	store_test_set(&store, "a", "1");
+	store_test_set(&store, "own", "1");
+	store_test_set(&store, "b", "1");
+	uint64_t last = store_test_remove(&store, "b");
+	fault_env_set_wall_ms(store.faults, NOW_MS + 999);
+	store_test_set(&store, "own", "2");
+	store_test_set(&store, "a", "2");
+	store_test_set(&store, "a", "3");
+	expect_limited(first, "+a=1 +own=1 +b=1 -b +own=2 +a=2 +a=3 mark ");
+	fault_env_set_wall_ms(store.faults, NOW_MS + 1000);
+	expect_limited(first, "+own=1 -b +own=2 +a=3 mark ");
+	expect_limited(last, "+own=2 +a=2 +a=3 mark ");
+}
+
+TEST(old_value_is_hidden_behind_a_change_of_a_clock_that_was_ahead)
+{
+	store.store->options.tombstone_ms = 1000;
+	uint64_t first = store_test_set(&store, "first", "1");
+	fault_env_set_wall_ms(store.faults, NOW_MS + 5000);
+	store_test_set(&store, "ahead", "1");
+	fault_env_set_wall_ms(store.faults, NOW_MS);
+	store_test_set(&store, "a", "1");
+	store_test_set(&store, "a", "2");
+	fault_env_set_wall_ms(store.faults, NOW_MS + 2000);
+	expect_limited(first, "+ahead=1 +a=2 mark ");
+}
+
+TEST(limited_resume_marks_only_an_exact_state_and_then_sends_every_change)
+{
+	struct ary_prefixes own = {0};
+
+	store.store->options.tombstone_ms = 0;
+	uint64_t first = store_test_set(&store, "first", "1");
+	store_test_set(&store, "a", "1");
+	store_test_set(&store, "b", "1");
+	store_test_set(&store, "a", "2");
+	struct ary_feed *feed = open_limited(first, &own);
+	assert_int_equal(next(feed).seq, first + 2);
+	store_test_set(&store, "a", "3");
+	store_test_set(&store, "a", "4");
+	expect_all(feed, "+a=3 +a=4 mark ");
+	ary_feed_close(feed);
+	ary_prefixes_release(&own);
 }
 
 /* ---- While a merge moves the records of a segment ---- */
