@@ -63,6 +63,16 @@ groups:
           description: >-
             Undo reaches back only to history_since in GET /stats. The log message
             history_dropped_early has the reason, and says what to do.
+      - alert: AryavarthHistoryOverdue
+        expr: aryavarth_history_overdue == 1
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} may keep deleted values for longer than --history-max"
+          description: >-
+            A periodic compaction is late, or a file cannot be removed. For the cause, see the log
+            message compaction_failed, compaction_postponed, leftover_kept or read_only.
       - alert: AryavarthErrors
         expr: >-
           (sum by (instance) (rate(aryavarth_http_requests_total{code=~"5.."}[5m]))

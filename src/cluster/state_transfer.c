@@ -422,8 +422,10 @@ static enum ary_status begin_copy(struct copy *copy, struct ary_copy_frame *next
 	if (next->kind != ARY_FRAME_COPY_PLAN && next->kind != ARY_FRAME_FILE)
 		return ary_fail(copy->err, ARY_CORRUPT, "the other node sends no files");
 	/* Remove this node's archive files. The copied segments do not refer to them, and may need
-	 * the disk space. */
+	 * the disk space. Nor does COMPACTED hold for them. */
 	status = ary_archive_remove(cluster->options.env, cluster->options.path, copy->err);
+	if (status == ARY_OK)
+		status = ary_dir_unlink_if_there(cluster->root, ARY_FILENAME_COMPACTED, copy->err);
 	if (status != ARY_OK)
 		return status;
 	uint64_t source_id = next->kind == ARY_FRAME_COPY_PLAN ? copy->source_id : 0;

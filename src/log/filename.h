@@ -3,7 +3,8 @@
  * - The folder `logs` has the segments `N.log` (decimal, no leading zero), `N.log.tmp` while a
  *   compaction writes one, and `SNAPSHOT`.
  * - Next to that folder are `LOCK`, `NODE`, `OPTIONS`, `TIMELINES` and `WATERMARK`, in a cluster
- *   `TERM` and `KEPT`, and in a cache `CACHE`. Each fetched JWK set has a file `JWKS-ID`.
+ *   `TERM` and `KEPT`, and in a cache `CACHE`. Each fetched JWK set has a file `JWKS-ID`. Periodic
+ *   compaction has `COMPACTED`.
  * - The folder `history` has the archive files `SEQ-ID.log` (ID: eight hexadecimal digits), and
  *   `NEW.tmp` while a compaction writes one. It also has the key indexes: `N.keys` for a segment,
  *   and `SEQ-ID.keys` for an archive file. */
@@ -26,6 +27,7 @@
 #define ARY_FILENAME_TIMELINES "TIMELINES"
 #define ARY_FILENAME_OPTIONS "OPTIONS"
 #define ARY_FILENAME_CACHE_MARKER "CACHE"
+#define ARY_FILENAME_COMPACTED "COMPACTED"
 #define ARY_FILENAME_BALLAST "BALLAST" /* has its name only for a moment */
 #define ARY_FILENAME_KEPT "KEPT"
 #define ARY_FILENAME_KEPT_TEMPORARY "KEPT.tmp"

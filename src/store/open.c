@@ -24,6 +24,7 @@
 #include "store/commit/watermark_file.h"
 #include "store/compaction/audit.h"
 #include "store/compaction/compactor.h"
+#include "store/compaction/periodic.h"
 #include "store/compaction/trigger.h"
 #include "store/core/state.h"
 #include "store/datadir/except_list.h"
@@ -214,6 +215,7 @@ static enum ary_status open_store(const struct ary_store_options *options, bool 
 	store->recovery_ms = (ary_monotonic_ns(options->env) - start_ns) / 1000000;
 	if (status == ARY_OK) {
 		ary_key_memory_update(store);
+		ary_periodic_open(store);
 		ary_scrub_start(store);
 		status = ary_compactor_start(store, err);
 	}
@@ -234,6 +236,7 @@ static enum ary_status open_store(const struct ary_store_options *options, bool 
 		free_store(store);
 		return status;
 	}
+	ary_periodic_start(store);
 	*out = store;
 	return ARY_OK;
 }
@@ -395,6 +398,7 @@ void ary_store_stats(struct ary_store *store, struct ary_stats *out)
 		.recovery_ms = store->recovery_ms,
 		.durability = store->options.durability,
 		.read_only = atomic_load(&store->read_only),
+		.is_history_overdue = ary_periodic_is_overdue(store),
 		.disk_full = ary_space_level(store) == ARY_SPACE_FULL,
 	};
 	ary_archive_stats(store, out);

@@ -16,6 +16,9 @@ struct ary_replicator;
  * replayed. */
 typedef void (*ary_store_progress)(void *context, uint64_t done_bytes, uint64_t total_bytes);
 
+/* The part of `history_max_ms` that is left for a compaction and its retries: a day. */
+enum { ARY_HISTORY_MAX_SLACK_MS = 86400000 };
+
 struct ary_store_options {
 	/* ---- What is stored, and how durably ---- */
 	struct ary_env *env;
@@ -85,6 +88,9 @@ struct ary_store_options {
 	/* How long the archive (store/archive/archive.h) keeps the records that a compaction has
 	 * dropped. 0: it keeps none. */
 	uint64_t history_ms;
+	/* A dead value leaves all files within this time (store/compaction/periodic.h). 0: no
+	 * limit. Otherwise it must exceed `history_ms` by more than ARY_HISTORY_MAX_SLACK_MS. */
+	uint64_t history_max_ms;
 	/* The prefixes whose records are not archived, separated by commas
 	 * (store/datadir/except_list.h). Borrowed until the close. NULL: none. */
 	const char *history_except;

@@ -448,6 +448,7 @@ struct ary_stats {
 	uint64_t history_since; /* the history has all changes after this seq */
 	/* time of seq `history_since`, or a later time; 0: the history is complete */
 	uint64_t history_since_ms;
+	bool is_history_overdue;      /* dead values may outlive `history_max_ms` */
 	uint64_t history_early_drops; /* how often history younger than `history_ms` was dropped */
 	bool is_history_short;	      /* after such a drop, it still reaches less far back */
 	uint64_t queue_bytes;

@@ -59,6 +59,17 @@ tests:
           - {labels: '{alertname="AryavarthClock", instance="late"}', value: 1}
           - {labels: '{alertname="AryavarthHistoryDroppedEarly", instance="cramped"}', value: 1}
 
+  # A server that was down is overdue only until it has compacted.
+  - interval: 1m
+    input_series:
+      - {series: 'aryavarth_history_overdue{instance="stuck"}', values: '1x90'}
+      - {series: 'aryavarth_history_overdue{instance="restarted"}', values: '0x60 1x29'}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 90m
+        exp_samples:
+          - {labels: '{alertname="AryavarthHistoryOverdue", instance="stuck"}', value: 1}
+
   # An import takes half of 600 GB in two hours, and the disk is not full.
   - interval: 1m
     input_series:

@@ -123,6 +123,9 @@ static void add_store(struct report *report, struct ary_store *store)
 	    "1: the store is read-only until it is restarted.", stats.read_only);
 	add(report, "aryavarth_disk_hung", "gauge",
 	    "1: writes are refused until the disk responds.", ary_store_is_hung(store));
+	add(report, "aryavarth_history_overdue", "gauge",
+	    "1: deleted values may stay in the files for longer than --history-max.",
+	    stats.is_history_overdue);
 	add(report, "aryavarth_history_since_timestamp_seconds", "gauge",
 	    "Time since which the history is complete. 0: since the store was created.",
 	    stats.history_since_ms / 1000);

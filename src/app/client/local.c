@@ -43,6 +43,7 @@ void ary_local_options(const struct ary_config *config, struct ary_store_options
 	out->tombstone_ms = config->tombstone_seconds * 1000;
 	out->merge_bytes_max = config->merge_bytes_max;
 	out->history_ms = config->history_seconds * 1000;
+	out->history_max_ms = config->history_max_seconds * 1000;
 	out->history_except = config->history_except;
 	out->history_bytes_max = config->history_bytes_max;
 	out->batch_bytes_max = config->batch_bytes_max;

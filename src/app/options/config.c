@@ -4,6 +4,7 @@
 #include "app/options/config.h"
 
 #include <ctype.h>
+#include <inttypes.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -381,6 +382,19 @@ enum ary_status ary_config_load(uint64_t command, int count, char *const *words,
 	}
 	*out = config;
 	return ARY_OK;
+}
+
+enum ary_status ary_config_check_history_max(const struct ary_config *config, struct ary_error *err)
+{
+	const uint64_t day_seconds = 86400;
+	uint64_t seconds_min = config->history_seconds + 2 * day_seconds;
+
+	if (config->history_max_seconds == 0 || config->history_max_seconds >= seconds_min)
+		return ARY_OK;
+	return ary_fail(err, ARY_INVALID,
+			"--history-max must exceed --history by two days; raise it to %" PRIu64
+			"d, or lower --history",
+			(seconds_min + day_seconds - 1) / day_seconds);
 }
 
 void ary_config_release(struct ary_config *config)

@@ -180,6 +180,10 @@ ARY_MUST_CHECK enum ary_status ary_config_load(uint64_t command, int count, char
 
 void ary_config_release(struct ary_config *config);
 
+/* Fails with INVALID if --history-max is too short for --history. */
+ARY_MUST_CHECK enum ary_status ary_config_check_history_max(const struct ary_config *config,
+							    struct ary_error *err);
+
 /* Advances *AT past the option at WORDS[*AT] and its value. WORDS has COUNT entries. The option may
  * belong to any command. Fails with INVALID if no command has the option, or if its value is
  * missing. */

@@ -26,6 +26,7 @@ static const struct {
 	bool only_cache;
 } inherited[] = {
 	{.id = ARY_OPTION_history_seconds},
+	{.id = ARY_OPTION_history_max_seconds},
 	{.id = ARY_OPTION_history_bytes_max},
 	{.id = ARY_OPTION_tombstone_seconds},
 	{.id = ARY_OPTION_compact_stale_bytes},
@@ -109,6 +110,9 @@ void ary_served_options_record(const struct ary_config *config)
 
 	if (status == ARY_OK) {
 		status = write_options(root, config, &err);
+		/* If --history-max returns, it must count from that start, as it does at first. */
+		if (status == ARY_OK && config->history_max_seconds == 0)
+			status = ary_dir_unlink_if_there(root, ARY_FILENAME_COMPACTED, &err);
 		ary_dir_close(root);
 	}
 	if (status != ARY_OK)

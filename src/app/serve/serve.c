@@ -574,7 +574,8 @@ enum ary_exit ary_cmd_serve(const struct ary_config *config)
 	ary_ignored_variables_warn(config);
 	ary_cluster_options_warn(config);
 	if (ary_exposure_check(&own, &err) != ARY_OK ||
-	    ary_cache_options_apply(&own, &err) != ARY_OK)
+	    ary_cache_options_apply(&own, &err) != ARY_OK ||
+	    ary_config_check_history_max(&own, &err) != ARY_OK)
 		return ary_complain(ARY_EXIT_USAGE, "%s", err.text);
 	struct ary_memory_monitor *monitor = ary_memory_monitor_start(config);
 	enum ary_exit code = serve_once(&own, &probe_port, &again);

@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include "base/diag.h"
 #include "base/number.h"
 #include "log/filename.h"
 #include "store/archive/table_private.h"
@@ -96,7 +95,7 @@ static void remove_leftovers(struct ary_store *store)
 {
 	struct ary_error err;
 	if (remove_unlisted(store, &err) != ARY_OK)
-		ary_diag_failure(ARY_DIAG_WARN, "leftover_kept", &err);
+		ary_store_report_leftover(store, &err);
 }
 
 /* ---- Choosing the files to remove ---- */
@@ -197,7 +196,7 @@ bool ary_archive_yield(struct ary_store *store, uint64_t bytes)
 	if (sweep.seq_max > 0 &&
 	    (ary_archive_dir(store, false, &sweep.dir, &err) != ARY_OK ||
 	     ary_dir_list(sweep.dir, sweep_file, &sweep, &err) != ARY_OK || sweep.status != ARY_OK))
-		ary_diag_failure(ARY_DIAG_WARN, "leftover_kept", &err);
+		ary_store_report_leftover(store, &err);
 	ary_mutex_unlock(&store->archive->removal_lock);
 	return sweep.seq_max > 0;
 }
@@ -237,16 +236,13 @@ enum ary_status ary_archive_clear(struct ary_store *store, struct ary_error *err
 	return status;
 }
 
-uint64_t ary_archive_next_expiry_ms(struct ary_store *store)
+uint64_t ary_archive_expiry_ms(struct ary_store *store)
 {
 	const struct ary_archive_table *table = store->archive;
-	uint64_t wait_ms = UINT64_MAX;
 	ary_archive_table_lock(store);
-	if (table->count > 0) {
-		uint64_t now_ms = ary_wall_ms(store->options.env);
-		uint64_t expires_ms = table->entries[0].created_ms + store->options.history_ms;
-		wait_ms = expires_ms - ary_min_u64(expires_ms, now_ms);
-	}
+	uint64_t expires_ms = table->count > 0
+				      ? table->entries[0].created_ms + store->options.history_ms
+				      : UINT64_MAX;
 	ary_mutex_unlock(&store->archive->lock);
-	return wait_ms;
+	return expires_ms;
 }

@@ -29,8 +29,8 @@ bool ary_archive_yield(struct ary_store *store, uint64_t bytes);
  * may ignore the result. */
 enum ary_status ary_archive_clear(struct ary_store *store, struct ary_error *err);
 
-/* Returns the milliseconds until the oldest archive file expires. UINT64_MAX: there is no file. */
-uint64_t ary_archive_next_expiry_ms(struct ary_store *store);
+/* Returns when the oldest archive file expires. UINT64_MAX: there is no file. Threads: any. */
+uint64_t ary_archive_expiry_ms(struct ary_store *store);
 
 /* Removes all archive files of the closed store in PATH. Call this before the store's segments are
  * replaced by those of another node. Fails with IO or NO_MEMORY. Threads: any. */

@@ -34,7 +34,7 @@ static void drop_file(struct ary_archive_writer *writer)
 	if (ary_dir_unlink_if_there(writer->dir,
 				    ref->seq > 0 ? name : ARY_FILENAME_ARCHIVE_TEMPORARY,
 				    &err) != ARY_OK)
-		ary_diag_failure(ARY_DIAG_WARN, "leftover_kept", &err);
+		ary_store_report_leftover(writer->store, &err);
 }
 
 /* Handles the failure STATUS, whose cause is in ERR. A transient failure is returned, so that the
@@ -105,6 +105,7 @@ void ary_archive_writer_begin(struct ary_archive_writer *writer, struct ary_stor
 		.store = store,
 		.pacer = pacer,
 		.is_wanted = is_wanted,
+		.created_ms_max = UINT64_MAX,
 		.reason = ARY_EARLY_DROP_SIZE_LIMIT,
 		.entry.log_bytes = ary_segment_table_sum(&store->segments).bytes};
 	writer->is_archiving = is_wanted && ary_archive_trim_for_merge(store, history_bytes);
@@ -156,7 +157,7 @@ static enum ary_status finish_file(struct ary_archive_writer *writer,
 	struct ary_archive_ref ref = {.seq = writer->seq, .time_ms = writer->time_ms};
 	enum ary_status status = flush(writer, err);
 	seal.seq = writer->seq;
-	seal.time_ms = ary_wall_ms(store->options.env);
+	seal.time_ms = ary_min_u64(ary_wall_ms(store->options.env), writer->created_ms_max);
 	seal.archive = &links;
 	/* The Seal record may declare all lines durable now: the file is synced before it gets its
 	 * final name. */

@@ -39,8 +39,9 @@ struct ary_archive_writer {
 	/* Describes the archive file that is being written. `entry.ref.seq` is 0 until the file has
 	 * its final name. */
 	struct ary_archive_entry entry;
-	uint64_t seq;	  /* the merge has taken all writes up to this seq into account */
-	uint64_t time_ms; /* time of the record with `seq` */
+	uint64_t seq;		 /* the merge has taken all writes up to this seq into account */
+	uint64_t time_ms;	 /* time of the record with `seq` */
+	uint64_t created_ms_max; /* the caller may lower this, so that the file expires earlier */
 	struct ary_horizons_update omitted; /* the caller notes the excepted lines here */
 };
 

@@ -427,11 +427,22 @@ static bool commit_group(struct ary_store *store, const struct taken *taken)
 	return true;
 }
 
-static bool is_group_due(struct ary_store *store, const struct taken *taken, bool is_stalled)
+/* Drop records wait for the next group, and until then the followers keep the parts of an abandoned
+ * upload. With `history_max_ms`, they must not wait for a write that may never come. */
+static bool hastens_drops(struct ary_store *store)
+{
+	return store->is_replicated && store->options.history_max_ms > 0 &&
+	       !atomic_load(&store->read_only) && ary_replicator_may_write(store);
+}
+
+/* HAS_DROPPED: uploads were dropped in this turn of the commit thread. */
+static bool is_group_due(struct ary_store *store, const struct taken *taken, bool is_stalled,
+			 bool has_dropped)
 {
 	if (is_stalled)
 		return ary_monotonic_ns(store->options.env) >= ary_space_retry_ns(store);
-	return taken->writes.count > 0 || ary_expire_wait_ms(store) == 0;
+	return taken->writes.count > 0 || (has_dropped && hastens_drops(store)) ||
+	       ary_expire_wait_ms(store) == 0;
 }
 
 /* Runs the deferred fsync if its deadline has come. A read-only store does so too, because it
@@ -503,11 +514,12 @@ static void run(void *context)
 			taken = take_locked(store, &taken);
 		more = !queue->stopping || jobs != NULL || taken.writes.count > 0;
 		ary_mutex_unlock(&store->queue.lock);
-		if (parts_due && ary_parts_drop_due(store))
+		bool has_dropped = parts_due && ary_parts_drop_due(store);
+		if (has_dropped)
 			store->callbacks.consider_compaction(store);
 		run_jobs(store, jobs);
 		run_replicator(store, replicator_due);
-		if (is_group_due(store, &taken, is_stalled))
+		if (is_group_due(store, &taken, is_stalled, has_dropped))
 			is_stalled = !commit_group(store, &taken);
 		if (store->callbacks.log_changed != NULL)
 			store->callbacks.log_changed(store);

@@ -14,7 +14,8 @@
  * When writes stall, the spared segments are merged only if the others do not free enough.
  *
  * Nothing is spared with --full, or on a full disk. Nor is anything spared for a member whose
- * disk is full: after deletes and a compaction, that member copies the smaller store.
+ * disk is full: after deletes and a compaction, that member copies the smaller store. A periodic
+ * run (periodic.h) spares no dead value.
  *
  * Threads: the commit thread's, except for ary_catch_up_wait. */
 #ifndef ARY_STORE_COMPACTION_CATCH_UP_H
@@ -34,9 +35,9 @@ void ary_catch_up_defer(struct ary_store *store);
  * lets the compactor check again at once. Otherwise acts as ary_catch_up_defer. */
 void ary_catch_up_note_empty_run(struct ary_store *store);
 
-/* Prepares a requested compaction: waits briefly until the segments with the entries up to SEQ are
- * no longer spared. Has the active segment sealed if PERCENT of it is stale. Threads: the
- * compaction thread's. */
+/* Prepares a requested or periodic compaction: waits briefly until the segments with the entries up
+ * to SEQ are no longer spared. Has the active segment sealed if PERCENT of it is stale. Threads:
+ * the compaction thread's. */
 void ary_catch_up_wait(struct ary_store *store, uint64_t seq, uint64_t percent);
 
 #endif

@@ -11,6 +11,7 @@
 #include "store/archive/retention.h"
 #include "store/commit/commit.h"
 #include "store/compaction/compactor_private.h"
+#include "store/compaction/periodic.h"
 #include "store/compaction/run.h"
 #include "store/compaction/trigger.h"
 #include "store/core/rate_limit.h"
@@ -348,8 +349,11 @@ static uint64_t archive_wait_ms(struct ary_store *store)
 {
 	if (!store->options.scrub || atomic_load(&store->read_only))
 		return UINT64_MAX;
-	uint64_t wait_ms = ary_archive_next_expiry_ms(store);
-	return wait_ms == UINT64_MAX ? wait_ms : ary_min_u64(wait_ms + 1, ARCHIVE_CHECK_MS);
+	uint64_t expires_ms = ary_archive_expiry_ms(store);
+	if (expires_ms == UINT64_MAX)
+		return UINT64_MAX;
+	uint64_t wait_ms = ary_less_u64(expires_ms, ary_wall_ms(store->options.env));
+	return ary_min_u64(wait_ms + 1, ARCHIVE_CHECK_MS);
 }
 
 /* Waits until a compaction run begins, a segment is sealed, or the thread must end. Returns false
@@ -371,15 +375,24 @@ static bool await_wake(struct ary_store *store, uint64_t wait_ms)
 	return !has_timed_out;
 }
 
-/* Waits for a wake-up, or until an archive file expires. Closes retired segments meanwhile. Sets
- * *IS_RUN_OUT to whether a run has begun. Returns false if the compaction thread must end. */
+/* Closes retired segments, and checks whether a periodic run is due. Returns the milliseconds until
+ * the next call; UINT64_MAX: none is needed. */
+static uint64_t poll_chores(struct ary_store *store)
+{
+	uint64_t poll_ms = ary_periodic_check(store);
+	return ary_retired_close_unused(store) ? ary_min_u64(poll_ms, RETIRED_CHECK_MS) : poll_ms;
+}
+
+/* Waits for a wake-up, or until an archive file expires. Polls meanwhile. Sets *IS_RUN_OUT to
+ * whether a run has begun. Returns false if the compaction thread must end. */
 static bool wait_for_work(struct ary_store *store, bool *is_run_out)
 {
 	struct ary_compactor *compactor = store->compactor;
-	while (ary_retired_close_unused(store) && archive_wait_ms(store) > RETIRED_CHECK_MS &&
-	       !await_wake(store, RETIRED_CHECK_MS))
-		continue;
-	(void)await_wake(store, archive_wait_ms(store));
+	uint64_t wait_ms, poll_ms;
+	do {
+		wait_ms = archive_wait_ms(store);
+		poll_ms = poll_chores(store);
+	} while (!await_wake(store, ary_min_u64(wait_ms, poll_ms)) && poll_ms < wait_ms);
 	ary_mutex_lock(&compactor->lock);
 	bool should_continue = !compactor->stopping;
 	*is_run_out = compactor->report.state == ARY_COMPACTION_RUNNING;
@@ -420,6 +433,9 @@ static void run_compaction(struct ary_store *store)
 {
 	struct ary_error err = {.status = ARY_OK};
 	struct ary_compaction_outcome outcome = {.has_shrunk = false};
+	bool is_periodic = store->compactor->effort == ARY_EFFORT_PERIODIC;
+	if (is_periodic)
+		ary_periodic_begin_run(store);
 	if (!atomic_load(&store->read_only) && store->compactor->effort == ARY_EFFORT_FULL)
 		err.status = ary_archive_clear(store, &err);
 	else if (!atomic_load(&store->read_only))
@@ -428,7 +444,10 @@ static void run_compaction(struct ary_store *store)
 		err.status = ary_compaction_run(store, store->compactor->effort, &outcome, &err);
 	if (!atomic_load(&store->read_only))
 		ary_archive_trim(store);
-	/* After a full compaction, remove the caches that may still have the names of deleted keys. */
+	if (is_periodic)
+		ary_periodic_end_run(store,
+				     err.status == ARY_OK && outcome.postponed_segments == 0);
+	/* After a full compaction, remove the caches that may have the names of deleted keys. */
 	if (err.status == ARY_OK && store->compactor->effort == ARY_EFFORT_FULL)
 		err.status = ary_snapshot_remove(store, &err);
 	if (err.status == ARY_OK && store->compactor->effort == ARY_EFFORT_FULL)

@@ -7,9 +7,9 @@
  * Only the commit thread updates the index and the segment table, in jobs that the compaction
  * submits.
  *
- * This file is the compaction thread. It does one run at a time, on request or when enough bytes
- * are stale. All requests that a run satisfies get the same report. Between runs the thread writes
- * SNAPSHOT, builds key indexes and trims the archive.
+ * This file is the compaction thread. It does one run at a time: on request, when enough bytes are
+ * stale, or periodically (periodic.h). All requests that a run satisfies get the same report.
+ * Between runs the thread writes SNAPSHOT, builds key indexes and trims the archive.
  *
  * Threads: the thread that opens or closes the store starts or stops the compactor. */
 #ifndef ARY_STORE_COMPACTION_COMPACTOR_H
@@ -17,12 +17,13 @@
 
 #include "store/space/space.h"
 
-/* How much a compaction rewrites. Each effort includes those before it. */
+/* How much a compaction rewrites. A request joins a run with at least its effort. */
 enum ary_compaction_effort {
 	ARY_EFFORT_NONE,
 	ARY_EFFORT_AUTOMATIC,
 	ARY_EFFORT_HASTENED, /* begins early, so that history need not yield */
 	ARY_EFFORT_PURGING,  /* also needs the space of retained tombstones for that */
+	ARY_EFFORT_PERIODIC, /* also takes every segment with a dead value (periodic.h) */
 	ARY_EFFORT_REQUESTED,
 	ARY_EFFORT_FULL,
 };

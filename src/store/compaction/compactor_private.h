@@ -19,6 +19,12 @@ struct ary_compactor {
 	uint64_t replicated_seq;
 	/* The level for which the last run was to free space, if that was in vain; else AMPLE. */
 	_Atomic enum ary_space_level futile_level;
+	struct { /* see periodic.h */
+		_Atomic uint64_t since_ms;
+		_Atomic uint64_t tried_ms;
+		uint64_t warned_ms; /* compaction thread only */
+		_Atomic bool is_started;
+	} periodic;
 	struct ary_mutex lock; /* guards all fields below, except the atomic counters */
 	struct ary_cond work;  /* signalled when a run begins, and to end the thread */
 	struct ary_compaction_request *waiting; /* requests for the current or the next run */

@@ -4,7 +4,6 @@
 #include <stdlib.h>
 
 #include "base/alloc.h"
-#include "base/diag.h"
 #include "log/filename.h"
 #include "log/record.h"
 #include "store/commit/commit.h"
@@ -156,7 +155,7 @@ static void remove_files(struct ary_store *store, struct ary_segment *const *mer
 		char name[ARY_FILENAME_BYTES];
 		ary_filename_segment(ary_segment_number(merged[i]), name);
 		if (ary_dir_unlink(store->dir, name, &err) != ARY_OK)
-			ary_diag_failure(ARY_DIAG_WARN, "leftover_kept", &err);
+			ary_store_report_leftover(store, &err);
 	}
 	if (ary_store_sync_dir(store, store->dir, &err) != ARY_OK)
 		ary_store_set_read_only(store, &err);

@@ -5,7 +5,6 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
-#include "base/diag.h"
 #include "base/hash.h"
 #include "base/number.h"
 #include "log/filename.h"
@@ -305,7 +304,7 @@ static void drop_output(struct work *work)
 	struct ary_error err;
 	enum ary_status status = ary_dir_unlink(work->store->dir, name, &err);
 	if (status != ARY_OK && status != ARY_NOT_FOUND)
-		ary_diag_failure(ARY_DIAG_WARN, "leftover_kept", &err);
+		ary_store_report_leftover(work->store, &err);
 }
 
 /* Commits the merge: renames the output to the name of the newest input segment. */
@@ -411,6 +410,7 @@ enum ary_status ary_merge_run(struct ary_store *store, const struct ary_merge *m
 		uint64_t bytes = ary_less_u64(merge->stale_bytes, work.omitted.bytes);
 		ary_archive_writer_begin(&work.archive, store, &store->compactor->pacer,
 					 merge->wants_archive, bytes);
+		work.archive.created_ms_max = merge->created_ms_max;
 		status = ary_claim_begin(store, merge, bytes, &work.archive, err);
 	}
 	bool has_claim = status == ARY_OK;

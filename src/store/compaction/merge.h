@@ -42,10 +42,11 @@ struct ary_merge {
 	/* The merge keeps the tombstones written at this time or later, for change feeds.
 	 * UINT64_MAX: it keeps none for them. */
 	uint64_t retain_ms;
-	uint64_t kept_bytes;  /* the expected size of the new segment */
-	uint64_t stale_bytes; /* the rest of the inputs */
-	bool wants_archive;   /* archive the dropped lines, if there is room */
-	bool is_urgent;	      /* the merges of this run can free the space that writes lack */
+	uint64_t kept_bytes;	 /* the expected size of the new segment */
+	uint64_t stale_bytes;	 /* the rest of the inputs */
+	bool wants_archive;	 /* archive the dropped lines, if there is room */
+	uint64_t created_ms_max; /* the archive file is backdated to this time (periodic.h) */
+	bool is_urgent;		 /* the merges of this run can free the space that writes lack */
 };
 
 /* Replaces the input segments of MERGE by one new segment.

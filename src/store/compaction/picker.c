@@ -84,8 +84,10 @@ static void estimate(struct picker *picker)
 		struct score *score = &picker->scores[i];
 		score->gain = segment->dead + segment->marks + (clean ? segment->tombstones : 0);
 		score->kept = segment->live + segment->retained + (clean ? 0 : segment->tombstones);
-		score->is_worthwhile = !segment->unreadable &&
-				       (score->blocks || is_enough(picker, segment, score->gain));
+		bool is_due = picker->limits->takes_dead && segment->dead > 0;
+		score->is_worthwhile =
+			!segment->unreadable &&
+			(is_due || score->blocks || is_enough(picker, segment, score->gain));
 		bool is_merged = score->is_worthwhile && can_merge(picker, segment, score->kept);
 		clean = clean && (is_merged || segment->dead == 0);
 	}

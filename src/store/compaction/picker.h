@@ -48,6 +48,7 @@ struct ary_picker_limits {
 	/* A segment is worth a merge if at least this percentage of its bytes can be dropped. 0:
 	 * any gain is enough. */
 	uint64_t percent;
+	bool takes_dead;     /* a segment with any dead value is worth a merge too */
 	uint64_t bytes_max;  /* size limit for the output of merging several segments */
 	uint64_t free_bytes; /* disk space; a merge that needs more must wait */
 	/* Size limits that the volume sets for merging several segments: of the output, and of the

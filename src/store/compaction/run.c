@@ -14,6 +14,7 @@
 #include "store/compaction/claim.h"
 #include "store/compaction/compactor_private.h"
 #include "store/compaction/merge.h"
+#include "store/compaction/periodic.h"
 #include "store/compaction/picker.h"
 #include "store/compaction/purge.h"
 #include "store/core/hooks.h"
@@ -59,8 +60,20 @@ struct run {
 
 static bool wants_archive(const struct run *run)
 {
+	const struct ary_store_options *options = &run->store->options;
 	/* A full compaction must purge the dropped lines, not archive them. */
-	return run->effort != ARY_EFFORT_FULL && run->store->options.history_ms > 0;
+	if (run->effort == ARY_EFFORT_FULL || options->history_ms == 0)
+		return false;
+	/* A backdated file may be expired at once. */
+	uint64_t created_ms = ary_periodic_archive_ms_max(run->store);
+	return created_ms == UINT64_MAX ||
+	       created_ms + options->history_ms > ary_wall_ms(options->env);
+}
+
+/* Whether RUN must drop all values that were dead when it began. */
+static bool is_purging(const struct run *run)
+{
+	return run->effort == ARY_EFFORT_FULL || run->effort == ARY_EFFORT_PERIODIC;
 }
 
 static struct ary_picker_limits limits_of(const struct run *run)
@@ -71,6 +84,7 @@ static struct ary_picker_limits limits_of(const struct run *run)
 		.percent = run->effort == ARY_EFFORT_FULL
 				   ? 0
 				   : store->options.compact_percent / divisor,
+		.takes_dead = run->effort == ARY_EFFORT_PERIODIC,
 		.bytes_max = ary_min_u64(store->options.merge_bytes_max,
 					 atomic_load(&store->compactor->merge_bytes_max)),
 		.free_bytes = run->free_bytes,
@@ -94,7 +108,7 @@ static void list_segments(struct run *run)
 			entry->is_held = false;
 		/* A follower's last entries may be uncommitted. */
 		run->usage[i].unreadable =
-			(entry->is_held && run->effort != ARY_EFFORT_FULL) ||
+			(entry->is_held && !is_purging(run)) ||
 			(run->skips_unreadable && entry->was_unreadable) ||
 			(run->store->is_follower && run->usage[i].active &&
 			 run->usage[i].bytes < ary_segment_bytes(entry->segment));
@@ -118,6 +132,20 @@ static void pick_among(struct run *run, size_t count, struct ary_picker_limits l
 	}
 }
 
+/* Returns how many of the oldest segments RUN may merge. A periodic run also takes the spared ones
+ * with dead values. It leaves out those that are newer than the run, or healthy members that lack
+ * their last entries would need a snapshot install. */
+static size_t count_candidates(const struct run *run, bool spares_nothing)
+{
+	size_t count = ary_catch_up_spare(run->store, spares_nothing);
+	for (size_t i = count; run->effort == ARY_EFFORT_PERIODIC && i < run->count; i++) {
+		if (run->usage[i].dead > 0 && !run->usage[i].active &&
+		    run->candidates[i]->seq_first <= run->store->compactor->started_seq)
+			count = i + 1;
+	}
+	return count;
+}
+
 /* Picks the merges of a pass, which must free WANTED_BYTES, because writes lack them. Threads: the
  * commit thread's. */
 static void pick_segments(struct run *run, uint64_t wanted_bytes)
@@ -134,7 +162,7 @@ static void pick_segments(struct run *run, uint64_t wanted_bytes)
 				 ? UINT64_MAX
 				 : ary_compactor_retain_ms(store, run->effort);
 	list_segments(run);
-	pick_among(run, ary_catch_up_spare(store, spares_nothing), limits, wanted_bytes);
+	pick_among(run, count_candidates(run, spares_nothing), limits, wanted_bytes);
 	if (run->pick.gain_bytes >= wanted_bytes || spares_nothing ||
 	    !ary_space_yields(level, ARY_SPACE_SPARED_LOG, true))
 		return;
@@ -318,6 +346,7 @@ static enum ary_status run_merges(struct run *run, struct ary_error *err)
 			.kept_bytes = step->kept_bytes,
 			.stale_bytes = ary_less_u64(count_input_bytes(run, step), step->kept_bytes),
 			.wants_archive = wants_archive(run),
+			.created_ms_max = ary_periodic_archive_ms_max(run->store),
 			.is_urgent = run->is_urgent,
 		};
 		status = run_merge(run, &merge, &unreadable, err);
@@ -398,16 +427,16 @@ enum ary_status ary_compaction_run(struct ary_store *store, enum ary_compaction_
 	if (effort == ARY_EFFORT_HASTENED || effort == ARY_EFFORT_PURGING)
 		out->level = ARY_SPACE_TIGHT;
 	enum ary_status prepared =
-		effort == ARY_EFFORT_FULL
-			? ary_purge_prepare(store, store->compactor->started_seq, &purge_error)
-			: ARY_OK;
+		is_purging(&run) ? ary_purge_prepare(store, store->compactor->started_seq,
+						     effort == ARY_EFFORT_PERIODIC, &purge_error)
+				 : ARY_OK;
 	/* Even if some deleted values cannot be dropped yet, merge to free space. The error is
 	 * reported at the end. */
 	if (prepared != ARY_OK && prepared != ARY_BUSY && prepared != ARY_NO_SPACE) {
 		*err = purge_error;
 		return prepared;
 	}
-	if (effort == ARY_EFFORT_REQUESTED)
+	if (effort == ARY_EFFORT_REQUESTED || effort == ARY_EFFORT_PERIODIC)
 		ary_catch_up_wait(store, store->compactor->started_seq,
 				  store->options.compact_percent / REQUESTED_DIVISOR);
 	/* First compact without the segments that earlier merges could not read; then with them.

@@ -40,6 +40,16 @@ bool ary_store_has_tombstones(struct ary_store *store)
 	return has_segment(store, has_tombstone);
 }
 
+static bool has_dead_bytes(const struct ary_segment_entry *entry)
+{
+	return ary_segment_entry_dead_bytes(entry) > 0;
+}
+
+bool ary_store_has_dead_bytes(struct ary_store *store)
+{
+	return has_segment(store, has_dead_bytes);
+}
+
 /* A crash raises the purged seq too, so that counts only after a merge. */
 static bool has_purged(struct ary_store *store)
 {

@@ -16,6 +16,9 @@ bool ary_store_has_keys(struct ary_store *store);
 /* Whether the log of STORE has a tombstone. */
 bool ary_store_has_tombstones(struct ary_store *store);
 
+/* Whether a segment of STORE has dead bytes (segment_table.h). */
+bool ary_store_has_dead_bytes(struct ary_store *store);
+
 /* Whether STORE is blank: its log has never had a write or a restore. The placement map does not
  * count. While the only key is being deleted, the result may be true for a moment. */
 bool ary_store_is_blank(struct ary_store *store);

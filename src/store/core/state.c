@@ -53,6 +53,12 @@ static const char *advise(const struct ary_store *store, const struct ary_error 
 	return "check the disk, then restart";
 }
 
+void ary_store_report_leftover(struct ary_store *store, const struct ary_error *err)
+{
+	atomic_store(&store->has_leftover, true);
+	ary_diag_failure(ARY_DIAG_WARN, "leftover_kept", err);
+}
+
 void ary_store_log_read_only(const struct ary_store *store, const struct ary_error *fault)
 {
 	char quoted[ARY_DIAG_QUOTED_BYTES];

@@ -291,6 +291,9 @@ struct ary_store {
 	/* When this node is the leader, its clock is the monotonic clock plus this offset
 	 * (ary_raft_log_set_clock). 0: not set. */
 	_Atomic uint64_t offset_ms;
+	/* With `history_max_ms`: the earliest change that this node has applied long after its
+	 * commit, by the host's clock. The compaction thread takes it. 0: none. */
+	_Atomic uint64_t late_change_ms;
 	_Atomic uint64_t term_seq; /* Seq of the last Term record. Merges must keep that record. */
 	_Atomic uint64_t members_seq; /* of the last Members record, which merges must keep */
 
@@ -299,6 +302,7 @@ struct ary_store {
 	_Atomic bool is_restoring;   /* the index has the restore flag (restoring.h) */
 	_Atomic bool has_snapshot;   /* SNAPSHOT may exist */
 	_Atomic bool is_damaged;     /* a damaged line was read, so there must be no SNAPSHOT */
+	_Atomic bool has_leftover;   /* an obsolete file with values could not be removed */
 	_Atomic bool snapshot_due;   /* a segment was sealed since SNAPSHOT was last considered */
 	/* a Bloom filter of the files in whose key index a query has missed a table */
 	_Atomic uint64_t suspect_files;
@@ -319,6 +323,9 @@ ARY_MUST_CHECK enum ary_status ary_store_open_dirs(struct ary_store *store, stru
 
 /* Logs that FAULT has made STORE read-only. */
 void ary_store_log_read_only(const struct ary_store *store, const struct ary_error *fault);
+
+/* Logs ERR, why an obsolete file with values could not be removed. Threads: any. */
+void ary_store_report_leftover(struct ary_store *store, const struct ary_error *err);
 
 /* As ary_store_ready, but a full disk is OK. Threads: any. */
 enum ary_status ary_store_check_writable(struct ary_store *store, struct ary_error *err);

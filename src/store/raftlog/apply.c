@@ -32,6 +32,7 @@ struct extent {
 	uint64_t removed_ms;
 	uint64_t mark_bytes;
 	uint64_t overhead_bytes;
+	uint64_t first_change_ms; /* the time of the first Set, Rm or Expire; 0: there is none */
 	uint64_t last_ms;
 	bool has_batch;
 };
@@ -58,6 +59,8 @@ static enum ary_status measure_line(void *context, const struct ary_scan_line *l
 		extent->tombstone_bytes += size;
 		extent->removed_ms = ary_max_u64(extent->removed_ms, record->time_ms);
 	}
+	if (extent->first_change_ms == 0 && record->key.size > 0)
+		extent->first_change_ms = record->time_ms;
 	extent->has_batch = extent->has_batch || record->batch > 0;
 	extent->seq_last = record->seq;
 	extent->end = line->offset + size;
@@ -282,6 +285,20 @@ static enum ary_status apply_line(void *context, const struct ary_scan_line *lin
 			ary_status_text(status));
 }
 
+/* A node that catches up learns of values that died long ago. Tells the periodic compaction, if the
+ * change at TIME_MS is applied late. */
+static void note_lag(struct ary_store *store, uint64_t time_ms)
+{
+	enum { LAG_MS_MIN = 3600000 };
+	if (store->options.history_max_ms == 0 || time_ms == 0)
+		return;
+	uint64_t lag_ms = ary_less_u64(ary_clock_now_ms(store), time_ms);
+	uint64_t own_ms = ary_less_u64(ary_wall_ms(store->options.env), lag_ms);
+	uint64_t none = 0;
+	if (lag_ms >= LAG_MS_MIN)
+		atomic_compare_exchange_strong(&store->late_change_ms, &none, own_ms);
+}
+
 /* Applies the records of EXTENT to the index, and publishes them to change feeds. */
 static enum ary_status apply(struct ary_store *store, const struct extent *extent,
 			     struct ary_error *err)
@@ -295,6 +312,7 @@ static enum ary_status apply(struct ary_store *store, const struct extent *exten
 	if (extent->has_batch)
 		ary_apply_end_batch(store);
 	store->committer.raft_log->offset = extent->end;
+	note_lag(store, extent->first_change_ms);
 	ary_placements_mark_changed(store);
 	ary_visibility_publish(store);
 	ary_key_memory_update(store);
