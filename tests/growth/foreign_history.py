@@ -20,7 +20,8 @@ ROUND_BYTES = 6e6
 
 
 def read_bytes(node):
-    return int(re.search(r"rchar: (\d+)", pathlib.Path(f"/proc/{node.process.pid}/io").read_text())[1])
+    counts = pathlib.Path(f"/proc/{node.process.pid}/io").read_text()
+    return int(re.search(r"rchar: (\d+)", counts)[1])
 
 
 def stored_bytes(node):

@@ -19,8 +19,8 @@
  * percent-encoded, and separated by commas. */
 #define ARY_UNDO_EXCEPT_HEADER "Aryavarth-History-Except"
 
-/* Refuses CALL, a GET of /changes, if it has a parameter of `?undo` or `?diff` without that. Returns RESPOND
- * then, and GO_ON otherwise. */
+/* Refuses CALL, a GET of /changes, if it has a parameter of `?undo` or `?diff` without that.
+ * Returns RESPOND then, and GO_ON otherwise. */
 enum ary_step ary_undo_check_selectors(struct ary_call *call);
 
 /* Handlers of `?undo=`, `?at=` and `?diff=`; see struct ary_action. */

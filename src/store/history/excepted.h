@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Finds the excepted prefixes (store/archive/horizons.h) that an undo, export or diff must leave alone,
- * because their history for its point in time is incomplete. Threads: as history.h. */
+/* Finds the excepted prefixes (store/archive/horizons.h) that an undo, export or diff must leave
+ * alone, because their history for its point in time is incomplete. Threads: as history.h. */
 #ifndef ARY_STORE_HISTORY_EXCEPTED_H
 #define ARY_STORE_HISTORY_EXCEPTED_H
 

@@ -10,7 +10,8 @@
 
 /* ---- Offsets ---- */
 
-bool ary_offsets_add(struct ary_offsets *offsets, uint32_t offset)
+/* False: out of memory. */
+static bool add_offset(struct ary_offsets *offsets, uint32_t offset)
 {
 	if (offsets->count == offsets->capacity) {
 		size_t capacity = offsets->capacity > 0 ? 2 * offsets->capacity : 16;
@@ -338,7 +339,7 @@ static enum ary_status find_in_run(const struct ary_key_table *table, struct run
 			/* The keys are sorted, so the candidates so far were false ones. */
 			out->count = count;
 			copy_cursor(&run->next, &cursor);
-		} else if (order == MAY_MATCH && !ary_offsets_add(out, entry.offset)) {
+		} else if (order == MAY_MATCH && !add_offset(out, entry.offset)) {
 			return refuse_memory(err);
 		}
 	}

@@ -70,9 +70,6 @@ struct ary_offsets {
 	size_t capacity;
 };
 
-/* False: out of memory. */
-ARY_MUST_CHECK bool ary_offsets_add(struct ary_offsets *offsets, uint32_t offset);
-
 /* Sorts OFFSETS in ascending order, and removes duplicates. */
 void ary_offsets_sort(struct ary_offsets *offsets);
 

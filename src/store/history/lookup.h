@@ -3,7 +3,8 @@
  * indexes (key_index.h). A block is scanned instead if its table is missing or damaged, or if a
  * scan is faster.
  *
- * Threads: one at a time. Memory: a line, a table, and 8 bytes for each matching line of a block. */
+ * Threads: one at a time. Memory: a line, a table, and 8 bytes for each matching line of a
+ * block. */
 #ifndef ARY_STORE_HISTORY_LOOKUP_H
 #define ARY_STORE_HISTORY_LOOKUP_H
 
@@ -33,8 +34,8 @@ bool ary_history_keys_next(const struct ary_history_keys *keys, size_t *at, stru
  * least the newest WANTED lines are visited. If WANTED is 1, the caller needs only the state at
  * LAST, so a key that had no value then may get no visit. Lines come in any order, and may come
  * twice. RANGE includes all KEYS; if they are many, it is looked up instead of each of them.
- * Fails with CORRUPT, IO, NO_MEMORY, SHUTDOWN, or the error of VISIT. VISIT must not return CORRUPT,
- * IO or NOT_FOUND. */
+ * Fails with CORRUPT, IO, NO_MEMORY, SHUTDOWN, or the error of VISIT. VISIT must not return
+ * CORRUPT, IO or NOT_FOUND. */
 ARY_MUST_CHECK enum ary_status ary_lookup_keys(struct ary_history_files *files,
 					       const struct ary_history_keys *range,
 					       struct ary_index *keys, uint64_t last, size_t wanted,

@@ -110,7 +110,7 @@ struct ary_history_extent {
 	uint64_t to;
 	uint64_t first;
 	uint64_t last;
-	bool is_short; /* the scan is expected to end after a few lines, so it reads little at once */
+	bool is_short; /* the scan should end after a few lines, so it reads little at once */
 };
 
 /* Visits the lines of EXTENT in order. Damage in an archive file ends the scan with OK, and raises

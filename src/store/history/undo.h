@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Undo, point-in-time export and diff. An undo is the list of changes that lead back to an earlier state.
- * An export is that whole state. Both are written as lines that `POST /changes` accepts
+/* Undo, point-in-time export and diff. An undo is the list of changes that lead back to an earlier
+ * state. An export is that whole state. Both are written as lines that `POST /changes` accepts
  * (change/change.h).
  *
  * An undo has a line for each key that differs from the earlier state: a Set with the old value, or
@@ -66,9 +66,9 @@ struct ary_history_changes_options {
 	struct ary_bytes next;
 };
 
-/* Opens the undo, export or diff that OPTIONS describe. Returns owned. The result may outlive HISTORY.
- * FORGOTTEN if the history for that point in time is incomplete. INVALID for a malformed cursor
- * `next`, and if `until` is before `when`. Also fails as ary_history_resolve. */
+/* Opens the undo, export or diff that OPTIONS describe. Returns owned. The result may outlive
+ * HISTORY. FORGOTTEN if the history for that point in time is incomplete. INVALID for a malformed
+ * cursor `next`, and if `until` is before `when`. Also fails as ary_history_resolve. */
 ARY_MUST_CHECK enum ary_status ary_history_changes_open(
 	struct ary_history *history, const struct ary_history_changes_options *options,
 	struct ary_history_changes **out, struct ary_error *err);

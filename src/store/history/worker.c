@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "base/memory/pressure.h"
+#include "base/number.h"
 #include "store/core/state.h"
 #include "store/history/worker_private.h"
 
@@ -51,7 +52,7 @@ static struct ary_history_query *next_query(struct ary_history_worker *worker)
 static void run_query(struct ary_history_worker *worker, struct ary_history_query *query)
 {
 	static const struct ary_error none = {.status = ARY_OK};
-	const struct ary_history_frame frame = {query, worker->running};
+	struct ary_history_frame frame = {.query = query, .outer = worker->running};
 	const uint64_t caller = query->caller;
 	worker->running = &frame;
 	query->answer(query, &worker->stopped, &none);
@@ -107,8 +108,9 @@ void ary_history_worker_submit(struct ary_store *store, struct ary_history_query
 /* A query yields after each MiB or 1,024 lines, so this is a few tenths of a second. */
 enum { LEAD_YIELDS = 256 };
 
-/* A shorter kind of query comes first. Among streams it is least attained service: a stream yields to one
- * that has worked much less, but only two run at once. So at most four queries hold memory. */
+/* A shorter kind of query comes first. Among streams it is least attained service: a stream yields
+ * to one that has worked much less, but only two run at once. So at most four queries hold
+ * memory. */
 bool ary_history_may_interrupt(const struct ary_history_query *waiting,
 			       const struct ary_history_query *running, bool is_inner)
 {
@@ -116,6 +118,10 @@ bool ary_history_may_interrupt(const struct ary_history_query *waiting,
 	       (running->length == ARY_HISTORY_LENGTH_STREAM && !is_inner &&
 		waiting->yields + LEAD_YIELDS <= running->yields);
 }
+
+/* After an interruption, a query runs for as long as that took, but at most this long. So short
+ * queries that never stop coming cannot starve it. */
+enum { TURN_MS_MAX = 25 };
 
 static void note_delay(struct ary_history_query *query)
 {
@@ -126,7 +132,8 @@ static void note_delay(struct ary_history_query *query)
 void ary_history_worker_yield(struct ary_store *store)
 {
 	struct ary_history_worker *worker = store->history;
-	const struct ary_history_frame *running = worker->running;
+	struct ary_history_frame *running = worker->running;
+	const uint64_t now_ms = ary_monotonic_ms(store->options.env);
 	struct ary_history_query *next = NULL;
 	struct ary_history_query *query;
 	running->query->yields++;
@@ -136,7 +143,8 @@ void ary_history_worker_yield(struct ary_store *store)
 		note_delay(frame->query);
 	STAILQ_FOREACH(query, &worker->waiting, link) {
 		note_delay(query);
-		if ((next == NULL || query->length < next->length) &&
+		if (now_ms >= running->turn_end_ms &&
+		    (next == NULL || query->length < next->length) &&
 		    ary_history_may_interrupt(query, running->query, running->outer != NULL))
 			next = query;
 	}
@@ -145,8 +153,11 @@ void ary_history_worker_yield(struct ary_store *store)
 		worker->count--;
 	}
 	ary_mutex_unlock(&worker->lock);
-	if (next != NULL)
-		run_query(worker, next);
+	if (next == NULL)
+		return;
+	run_query(worker, next);
+	const uint64_t end_ms = ary_monotonic_ms(store->options.env);
+	running->turn_end_ms = end_ms + ary_min_u64(end_ms - now_ms, TURN_MS_MAX);
 }
 
 void ary_history_worker_stop(struct ary_store *store)

@@ -22,13 +22,14 @@ STAILQ_HEAD(ary_history_queue, ary_history_query);
 /* A query that has begun, on the stack of the worker thread. */
 struct ary_history_frame {
 	struct ary_history_query *query;
-	const struct ary_history_frame *outer; /* the query that it interrupts; NULL: none */
+	struct ary_history_frame *outer; /* the query that it interrupts; NULL: none */
+	uint64_t turn_end_ms; /* no other query interrupts it before this monotonic time */
 };
 
 struct ary_history_worker {
 	struct ary_thread thread;
-	const struct ary_history_frame *running; /* only for that thread */
-	struct ary_mutex lock;			 /* guards the fields below, except `stopped` */
+	struct ary_history_frame *running; /* only for that thread */
+	struct ary_mutex lock;		   /* guards the fields below, except `stopped` */
 	struct ary_cond work;
 	struct ary_history_queue waiting;
 	size_t count;

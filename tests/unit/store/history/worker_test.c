@@ -73,10 +73,13 @@ TEST(only_a_shorter_query_or_a_much_younger_stream_may_interrupt)
 	assert_false(ary_history_may_interrupt(&key, &slow_key, false));
 }
 
-/* A query that yields `yields_wanted` times, and notes its letter when it ends. */
+enum { TURN_NS = 5000000 };
+
+/* A query that yields `yields_wanted` times, and notes its letter when it ends. Only `k` takes
+ * time, and `L` notes a dot when as much has passed again. */
 struct yielding {
 	struct ary_history_query query; /* must be first */
-	struct ary_store *store;
+	struct store_test *test;
 	char letter;
 	unsigned yields_wanted;
 	unsigned delays;
@@ -96,14 +99,21 @@ static void yield_and_answer(struct ary_history_query *query, const atomic_bool 
 	(void)err;
 	if (own->letter == 'L')
 		ary_latch_wait_and_release(&queued);
-	for (unsigned i = 0; i < own->yields_wanted; i++)
-		ary_history_worker_yield(own->store);
+	for (unsigned i = 0; i < own->yields_wanted; i++) {
+		ary_history_worker_yield(own->test->store);
+		if (i == 10) {
+			order[strlen(order)] = '.';
+			fault_env_pass_time(own->test->faults, TURN_NS);
+		}
+	}
+	if (own->letter == 'k')
+		fault_env_pass_time(own->test->faults, TURN_NS);
 	order[strlen(order)] = own->letter;
 	if (own->letter == 'L')
 		ary_latch_open(&done);
 }
 
-TEST_WITH(queries_behind_a_long_stream_end_before_it_shortest_first, store_test_setup,
+TEST_WITH(short_queries_pass_a_long_stream_which_gets_as_much_time, store_test_setup,
 	  store_test_teardown)
 {
 	struct store_test *test = *state;
@@ -115,18 +125,19 @@ TEST_WITH(queries_behind_a_long_stream_end_before_it_shortest_first, store_test_
 	};
 
 	store_test_open(test);
+	fault_env_hold_clock(test->faults, true);
 	memset(order, 0, sizeof(order));
 	ary_latch_init(&queued);
 	ary_latch_init(&done);
 	for (size_t i = 0; i < sizeof(queries) / sizeof(queries[0]); i++) {
 		queries[i].query.answer = yield_and_answer;
 		queries[i].query.on_delay = note_delay;
-		queries[i].store = test->store;
+		queries[i].test = test;
 		ary_history_worker_submit(test->store, &queries[i].query);
 	}
 	ary_latch_open(&queued);
 	ary_latch_wait_and_release(&done);
-	assert_string_equal(order, "kpsL");
+	assert_string_equal(order, "k.psL");
 	/* So the interrupted stream can send its heartbeats. */
 	assert_int_equal(queries[0].delays, 5 + 2);
 }
