@@ -49,6 +49,9 @@ static const struct ary_help_topic topics[] = {
 	{ ARY_FOR_IMPORT, "What --sync writes and deletes",
 	  "A key is written if its value, type, encoding, metadata or expiry differs. So a key "
 	    "loses a TTL that the file does not give it.\n"
+	  "A key of the type JSON keeps that type if the file has text that is the same kind of "
+	    "JSON value, such as a boolean or a number. So a sync of 'export --format' changes no "
+	    "such type. Change lines and folders state their types.\n"
 	  "A TTL that counts from the import is not renewed, if the key was last written with "
 	    "the same TTL.\n"
 	  "An entry that has expired is skipped. A lock is neither written nor deleted.\n"

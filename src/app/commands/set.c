@@ -7,7 +7,7 @@
 #include "api/message/response.h"
 #include "app/client/connection.h"
 #include "app/command.h"
-#include "app/commands/value_kind.h"
+#include "app/formats/value_kind.h"
 #include "app/options/console.h"
 #include "app/options/key_arguments.h"
 #include "base/number.h"

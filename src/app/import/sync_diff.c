@@ -4,6 +4,10 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "app/formats/change_lines.h"
+#include "app/formats/folder.h"
+#include "app/formats/json.h"
+#include "app/formats/value_kind.h"
 #include "app/import/conversion.h"
 #include "app/import/stored_keys.h"
 #include "app/options/console.h"
@@ -24,12 +28,14 @@ struct old_key {
 	uint32_t ttl_s; /* from the key's last write to its expiry */
 	bool has_digest;
 	bool is_lock;
+	char json_kind; /* from json_kind_of, if the type is JSON */
 };
 
 struct diff {
 	struct ary_import_files *files;
 	struct ary_connection *remote;
-	struct ary_sync_plan *plan; /* NULL: a dry run */
+	struct ary_sync_plan *plan;	 /* NULL: a dry run */
+	const struct ary_format *format; /* of the file that is being read */
 	struct ary_sync_diff_counts counts;
 	struct ary_hash_secret secret;
 	struct old_key *old; /* by the number of the key's last Set */
@@ -73,6 +79,32 @@ static enum ary_status fetch_digest(const struct diff *diff, struct ary_bytes ke
 	memcpy(old->digest, digest, DIGEST_BYTES);
 	old->has_digest = status == ARY_OK;
 	return status == ARY_NOT_FOUND ? ARY_OK : status;
+}
+
+/* ---- Types ---- */
+
+/* Returns one character for each kind of JSON value, such as a boolean or a number. 0: TEXT is not
+ * JSON. */
+static char json_kind_of(struct ary_bytes text)
+{
+	if (text.size == 0 || ary_value_kind_check(ARY_VALUE_KIND_JSON, text, NULL) != ARY_OK)
+		return 0;
+	const uint8_t first = ary_bytes_skip_space(ary_bytes_skip_bom(text)).data[0];
+	if (first == '-' || ary_byte_is_digit(first))
+		return '0';
+	return (char)(first == 'f' ? 't' : first);
+}
+
+/* Whether SET keeps the JSON type of OLD. `export --format` prints every value as text, so a sync
+ * of that file would turn the boolean false into a string, which is truthy. Only change lines and
+ * the extensions in a folder state that a value is text. */
+static bool stays_json(const struct diff *diff, const struct old_key *old,
+		       const struct ary_change *set)
+{
+	return old->json_kind != 0 && diff->format != ary_change_lines_format() &&
+	       diff->format != ary_folder_format() &&
+	       ary_bytes_equal(set->attributes.type, ary_bytes_of(ARY_READER_TEXT_TYPE)) &&
+	       json_kind_of(set->value) == old->json_kind;
 }
 
 /* ---- A dry run ---- */
@@ -147,6 +179,9 @@ static void note_old(const struct diff *diff, const struct ary_stored_key *store
 		.has_digest = stored->has_value,
 		.is_lock = is_lock(stored),
 	};
+	/* The type is a member of a reply, so it is a C string. */
+	if (ary_value_kind_of((const char *)stored->attributes.type.data) == ARY_VALUE_KIND_JSON)
+		out->json_kind = json_kind_of(stored->value);
 	ary_sha256(stored->value, digest);
 	memcpy(out->digest, digest, DIGEST_BYTES);
 }
@@ -259,6 +294,14 @@ static enum ary_status take_set(struct diff *diff, const struct ary_change *chan
 
 	if (status != ARY_OK)
 		return status;
+	if (stays_json(diff, old, &set)) {
+		set.attributes.type = ary_bytes_of(ARY_READER_JSON_TYPE);
+		/* The quotes in a JSON file may be meant. */
+		if (diff->format == ary_json_format())
+			ary_console_name("aryavarth: stays JSON, although the file has a string "
+					 "('aryavarth set --text' changes the type)",
+					 set.key);
+	}
 	if (is_same_value && has_attributes(diff, old, &set)) {
 		diff->counts.unchanged++;
 		return ARY_OK;
@@ -303,8 +346,10 @@ enum ary_status ary_sync_diff_run(struct ary_import_files *files, struct ary_con
 	if (diff.old == NULL)
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for so many keys");
 	status = ary_stored_keys_list(remote, files, take_stored, &diff, err);
-	for (size_t i = 0; i < files->count && status == ARY_OK; i++)
+	for (size_t i = 0; i < files->count && status == ARY_OK; i++) {
+		diff.format = files->all[i].format;
 		status = ary_conversion_visit(files, &files->all[i], take_change, &diff, err);
+	}
 	if (status == ARY_OK)
 		status = drop_parts(&diff, err);
 	if (status == ARY_OK)

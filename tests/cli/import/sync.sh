@@ -110,13 +110,30 @@ has_keys shop/ A B PASSED prod/DEBUG user:1
 # ---- Attributes ----
 
 text='"type":"text/plain; charset=utf-8"'
-for other in '"type":"application/json"' "$text,\"ttl\":900" "$text,\"meta\":{\"a\":\"b\"}" \
+for other in '"type":"text/x-port"' "$text,\"ttl\":900" "$text,\"meta\":{\"a\":\"b\"}" \
 	"$text,\"encoding\":\"br\""; do
 	put "{\"cmd\":\"Set\",\"key\":\"app/PORT\",\"value\":\"9\",$other}"
 	both 0 import --sync --prefix app/ --dry-run local.env
 	has out '^would change app/PORT.(only its type'
 	syncs 1 0 0 app/ local.env
 done
+# An export has only text, but its sync keeps the types of JSON, also after an edit.
+echo '{"OFF":false,"PORT":80,"LIST":[1],"ZIP":"7","UNSET":null}' >typed.json
+syncs 5 0 0 typed/ typed.json
+for format in json env; do
+	both 0 export --prefix typed/ --format $format
+	cp out exported
+	syncs 0 0 5 typed/ --format $format exported
+	[ $format = env ] || assert_stderr '^aryavarth: stays JSON.*: typed/OFF$'
+done
+sed -i 's/false/true/; s/null/123/; s/80/http/' exported
+syncs 3 0 2 typed/ --format env exported
+both 0 list typed/ --values --json
+equals "the keys that are JSON" "$(grep application/json out | cut -d '"' -f 4 | xargs)" \
+	'typed/LIST typed/OFF'
+echo "{\"cmd\":\"Set\",\"key\":\"OFF\",\"value\":\"true\",$text}" >stated
+syncs 1 4 0 typed/ stated
+
 cat >attributes <<'END'
 {"cmd":"Set","key":"ttl","value":"1","ttl":900}
 {"cmd":"Set","key":"expires","value":",\"meta\":{}","expires":4102444800123}

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "app/commands/value_kind.h"
+#include "app/formats/value_kind.h"
 
 #include <string.h>
 #include <strings.h>

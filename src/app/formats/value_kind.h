@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* The kind of a value, by its content type. The clients decode a value by the same rule (formatOf
  * in clients/javascript/values.js). Pure functions. */
-#ifndef ARY_APP_COMMANDS_VALUE_KIND_H
-#define ARY_APP_COMMANDS_VALUE_KIND_H
+#ifndef ARY_APP_FORMATS_VALUE_KIND_H
+#define ARY_APP_FORMATS_VALUE_KIND_H
 
 #include "base/bytes.h"
 #include "base/status.h"
