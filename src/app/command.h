@@ -96,6 +96,8 @@ enum ary_exit ary_cmd_backup(const struct ary_config *config);
 enum ary_exit ary_cmd_restore(const struct ary_config *config);
 enum ary_exit ary_cmd_lock(const struct ary_config *config);
 enum ary_exit ary_cmd_run(const struct ary_config *config);
+enum ary_exit ary_cmd_log(const struct ary_config *config);
+enum ary_exit ary_cmd_diff(const struct ary_config *config);
 enum ary_exit ary_cmd_undo(const struct ary_config *config);
 enum ary_exit ary_cmd_watch(const struct ary_config *config);
 enum ary_exit ary_cmd_stats(const struct ary_config *config);

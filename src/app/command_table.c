@@ -80,7 +80,9 @@ static const struct ary_command commands[] = {
 	  .help = "print the revision, size, type and expiry of KEY",
 	  .more = "Prints one name and its value per line: seq (the revision, for --if-match), "
 	    "size, type, encoding, modified and expires. Times are in UTC. An attribute that the "
-	    "value lacks is 'none'.",
+	    "value lacks is 'none'.\n"
+	    "A last line, by, names the writer. It needs the permission write, and a value that "
+	    "was written with a token.",
 	  .examples = "aryavarth stat greeting\n"
 		      "aryavarth stat --json greeting | jq .seq\n",
 	  .if_missing = "For the statistics of the whole store: aryavarth stats",
@@ -298,25 +300,55 @@ static const struct ary_command commands[] = {
 	  .on_ok = "the backup is restored",
 	  .on_failure = "the backup is missing or damaged, or the store or the server has failed "
 	    "or refused" },
-	{ .name = "undo", .bit = ARY_FOR_UNDO, .arguments = "", .run = ary_cmd_undo,
+	{ .name = "log", .bit = ARY_FOR_LOG, .arguments = "[PREFIX]", .run = ary_cmd_log,
+	  .arguments_max = 1,
 	  .group = ARY_GROUP_DATA,
-	  .usage = "--at WHEN [--prefix PREFIX] [--dry-run]\n",
+	  .usage = "[PREFIX] [--since WHEN] [--until WHEN] [--by NAME]\n",
+	  .help = "print who has changed which key and when, newest first",
+	  .more = "Prints a line for each change: its revision, its time in UTC, the writer or -, "
+	    "set, delete or expire, and the key. Standard error says where the history begins, "
+	    "and what it lacks. Needs the permission write.\n"
+	    "To take an accident back, find its oldest line. If that has the revision 42, give "
+	    "diff and undo --at 42~, which means just before it.",
+	  .examples = "aryavarth log prod/ --since 1d\n"
+		      "aryavarth diff prod/ --at 42~ --values\n"
+		      "aryavarth undo prod/ --at 42~\n",
+	  .if_too_many = "log takes one prefix. For a range of time, type --since 1d",
+	  .on_ok = "the changes are printed, or there is none",
+	  .on_miss = "of a store with shards, a shard has failed or was not reached" },
+	{ .name = "diff", .bit = ARY_FOR_DIFF, .arguments = "[PREFIX]", .run = ary_cmd_diff,
+	  .arguments_max = 1,
+	  .group = ARY_GROUP_DATA,
+	  .usage = "[PREFIX] --at WHEN [--values]\n",
+	  .help = "print which keys differ from an earlier point in time",
+	  .more = "Prints 'added', 'changed' or 'deleted' and the key, for each key that differs "
+	    "between --at and now. Needs the permission write.\n"
+	    "'aryavarth log' shows the revisions, and 'aryavarth undo' with the same --at takes "
+	    "the changes back.",
+	  .examples = "aryavarth diff prod/ --at 1d\n"
+		      "aryavarth diff prod/ --at 42~ --values\n"
+		      "aryavarth undo prod/ --at 42~\n",
+	  .if_too_many = "diff takes one prefix. Type --at before the time or the revision",
+	  .on_ok = "the differences are printed, or there is none",
+	  .on_miss = "of a store with shards, a shard has failed or was not reached" },
+	{ .name = "undo", .bit = ARY_FOR_UNDO, .arguments = "[PREFIX]", .run = ary_cmd_undo,
+	  .arguments_max = 1,
+	  .group = ARY_GROUP_DATA,
+	  .usage = "[PREFIX] --at WHEN [--deleted] [--dry-run]\n",
 	  .help = "restore keys to an earlier point in time",
-	  .more = "Gives each key below --prefix the value that it had at --at, and deletes the "
-	    "keys that did not exist then. Unchanged keys stay untouched.\n"
+	  .more = "Gives each key below PREFIX the value that it had at --at, and deletes the "
+	    "keys that did not exist then. Without PREFIX, it does so for all keys.\n"
 	    "If somebody writes a key while the command runs, that write stays, and counts in "
 	    "'conflicts'. An undo makes new changes, so you can undo it, too. Prints a summary, "
 	    "with one name and its number per line.\n"
-	    "To go back before a change, find it with 'aryavarth get --versions KEY', and give "
-	    "--at a time before it. The revision before its seq works only for that change: a "
-	    "prefix delete has a revision for each key. All later changes below the prefix are "
-	    "undone, too. To restore just one key, use its history in the console. The store's "
-	    "--history limits how far back --at can go.",
-	  .examples = "aryavarth undo --at 2h --prefix notes/ --dry-run\n"
-		      "aryavarth undo --at 2h --prefix notes/\n"
-		      "aryavarth undo --at 41 --prefix app/ --server 127.0.0.1:8080\n",
-	  .if_too_many = "Type --prefix before the prefix: aryavarth undo --at 2h --prefix "
-			 "PREFIX",
+	    "Find the first wrong change with 'aryavarth log PREFIX'. If it has the revision 42, "
+	    "--at 42~ is just before it. All later changes below the prefix are undone, too, and "
+	    "'aryavarth diff' shows them. The store's --history limits how far back --at can go.",
+	  .examples = "aryavarth log prod/ --since 1d\n"
+		      "aryavarth diff prod/ --at 42~ --values\n"
+		      "aryavarth undo prod/ --at 42~\n"
+		      "aryavarth undo notes/ --at 2h --deleted --dry-run\n",
+	  .if_too_many = "undo takes one prefix. Type --at before the time or the revision",
 	  .on_ok = "the changes are undone, except for conflicts",
 	  .on_miss = "of a store with shards, a shard has failed or was not reached" },
 	{ .name = "watch", .bit = ARY_FOR_WATCH, .arguments = "[PREFIX]", .run = ary_cmd_watch,

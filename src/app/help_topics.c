@@ -168,6 +168,21 @@ static const struct ary_help_topic topics[] = {
 	  "A Reset that follows other changes is refused, unless the input began with a Reset "
 	    "that covers the same keys.\n"
 	  "One shard's backup cannot delete keys in another shard.\n" },
+	{ ARY_FOR_LOG | ARY_FOR_DIFF | ARY_FOR_UNDO, "Several shards",
+	  "With times, and with the permission stats without a prefix, the command asks each "
+	    "shard that owns keys with the prefix.\n"
+	  "A revision holds for one shard. With a revision, the command asks only --server, or "
+	    "the shard that owns the whole prefix.\n"
+	  "log merges the shards by their clocks. Each line then begins with its shard, which "
+	    "--json has as the member shard. diff prints one shard after the other.\n" },
+	{ ARY_FOR_DIFF, "The output of --values",
+	  "Values without any newline are shown as -OLD and +NEW. Other text is shown as a "
+	    "unified diff. Control characters other than tabs become \\xNN.\n"
+	  "If over 2000 lines of a value differ, all lines from the first difference to the "
+	    "last are shown as replaced.\n"
+	  "Only the size is shown of a value that is binary, has a Content-Encoding, or is above "
+	    "1 MiB. 'aryavarth get --at WHEN KEY' prints it.\n"
+	  "A key that has expired counts as deleted. Unlike undo, diff also covers locks.\n" },
 	{ ARY_FOR_UNDO, "Reverting an undo",
 	  "On a terminal, undo prints the --at that reverts it.\n"
 	  "An empty --prefix, as from an unset variable, covers all keys. undo then says so on "

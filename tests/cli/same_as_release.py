@@ -55,6 +55,8 @@ NOISE = [(re.compile(pattern), text) for pattern, text in [
 CHANGED = [(re.compile(pattern), text) for pattern, text in [
     (rb'(reserve_bytes"?[ :=]+)\d+', rb"\1N"),
     (rb"env\|docker\|json", b"env|json"),
+    (rb"(aryavarth undo) .*--at WHEN.*", rb"\1"),
+    (rb"(undo needs --at, such as --at 2h).*", rb"\1"),
     (rb"\d+ (more bytes|bytes are free)", rb"N \1"),
 ]]
 # 0.5.0's `set` without --type drops the key's type. Now it keeps the type, or says that it is gone.
@@ -297,6 +299,8 @@ class Comparison:
         command, status = line.words[0].decode(), results[0][0]
         self.statuses[command, status == b"0"] += 1
         names = "exit status", "standard output", "standard error", "connections", "files", "log"
+        if command == "stat":
+            results[1][1] = re.sub(rb"(?m)^by .*\n\Z", b"", results[1][1])
         if lost_type:
             results[1][2] = TYPE_IS_GONE.sub(b"", results[1][2])
         found = {name: pair for name, old, new in zip(names, *results)

@@ -14,7 +14,7 @@ recipe use/HISTORY.md 'Bring back only deleted keys' sh 2 | grep -v '^curl' >rec
 
 # undelete WHEN: runs the recipe.
 undelete() {
-	PATH=$(dirname "$aryavarth"):$PATH url=$url before=$1 sh recipe.sh >said 2>&1
+	PATH=$(dirname "$aryavarth"):$PATH ARYAVARTH_SERVER=$url before=$1 sh recipe.sh >said 2>&1
 }
 
 serve --dir store --listen "$host:7080"
@@ -32,7 +32,6 @@ done
 
 stop_server KILL
 check "the recipe fails while the server is down" fails undelete "$good"
-check "a failed plan is not filtered" [ ! -e missing ]
 serve --dir store --listen "$host:7080"
 
 check "the recipe succeeds after a kill" undelete "$good"
@@ -43,7 +42,7 @@ serves note/created new "$url"
 ask 404 "$url/keys/note/job.lock"
 
 ask 204 -X PUT -d newer "$url/keys/note/deleted"
-expect 0 import --server "$url" missing
+check "the recipe can be repeated" undelete "$good"
 serves note/deleted newer "$url"
 stop_server TERM
 finish

@@ -54,6 +54,7 @@ static bool make_path(const struct ary_change_query *query, struct ary_buf *out)
 	       (query->store_id == 0 || ary_buf_printf(out, "&store=%" PRIu64, query->store_id)) &&
 	       (query->timeline == 0 ||
 		ary_buf_printf(out, "&timeline=%" PRIu64, query->timeline)) &&
+	       (query->more == NULL || ary_buf_append(out, ary_bytes_of(query->more))) &&
 	       (!query->follow || ary_buf_append(out, ary_bytes_of("&follow"))) &&
 	       ary_buf_append_nul(out);
 }
@@ -97,7 +98,9 @@ static bool handle_line(struct ary_change_stream *changes, struct ary_bytes line
 /* Buffers BYTES, a fragment of a line, until the rest of the line arrives. */
 static bool add_pending(struct ary_change_stream *changes, struct ary_bytes bytes)
 {
-	if (bytes.size > ARY_RECORD_LINE_BYTES_MAX - changes->pending.size)
+	const size_t bytes_max = (size_t)ARY_RECORD_LINE_BYTES_MAX * (changes->is_history ? 2 : 1);
+
+	if (bytes.size > bytes_max - changes->pending.size)
 		changes->stopped = ARY_CORRUPT;
 	else if (!ary_buf_append(&changes->pending, bytes))
 		changes->stopped = ARY_NO_MEMORY;
@@ -199,6 +202,15 @@ static enum ary_status get(struct ary_change_stream *changes, const struct ary_c
 					      : ary_transfer_broke_off(&changes->transfer);
 	if (changes->stopped != ARY_OK)
 		return stop_error(changes, err);
+	if (query->feature != NULL &&
+	    ary_reply_is(&changes->transfer.reply, ARY_PROBLEM_UNKNOWN_PARAMETER))
+		return ary_fail(err, ARY_UNSUPPORTED,
+				"%.100s: the server lacks %s; upgrade the server",
+				changes->server.url.base, query->feature);
+	if (query->when.size > 0 && query->when.data[query->when.size - 1] == '~' &&
+	    ary_reply_is(&changes->transfer.reply, ARY_PROBLEM_INVALID_PARAMETER))
+		return ary_fail(err, status, "%s; a server up to 0.5.0 does not know the ~",
+				err->text);
 	if (status != ARY_OK)
 		ary_transfer_note_foreign(&changes->transfer, err);
 	if (status != ARY_OK && has_ended_in_pause(changes))
@@ -250,9 +262,17 @@ bool ary_change_stream_warn_excepted(const struct ary_change_stream *changes)
 	return *header != '\0';
 }
 
-static bool is_undo(const struct ary_change_query *query)
+/* Returns what follows the warning that the reply to QUERY lacks the keys of other shards. */
+static const char *hint_at_shards(const struct ary_change_query *query)
 {
-	return query->history_param != NULL && strcmp(query->history_param, "undo") == 0;
+	const char *param = query->history_param != NULL ? query->history_param : "";
+
+	if (strcmp(param, "undo") == 0)
+		return ". Their keys are not undone; that needs a time in --at, and the permission "
+		       "stats";
+	if (strcmp(param, "diff") == 0)
+		return ". A diff of their keys needs a time in --at, and the permission stats";
+	return "";
 }
 
 static bool refuse_line(void *context, struct ary_bytes line)
@@ -291,11 +311,7 @@ enum ary_exit ary_change_stream_read(const struct ary_config *config,
 	if (status == ARY_OK && changes.mark.partial && !ary_change_stream_warn_excepted(&changes))
 		ary_warn("the output is incomplete: the token may not read all of these keys");
 	if (status == ARY_OK && changes.mark.elsewhere)
-		ary_warn(ARY_SHARD_WARNING "%s",
-			 is_undo(query) && config->on_server
-				 ? ". Their keys are not undone; that needs a time in "
-				   "--at, and the permission stats"
-				 : "");
+		ary_warn(ARY_SHARD_WARNING "%s", config->on_server ? hint_at_shards(query) : "");
 	ary_change_stream_close(&changes);
 	if (status == ARY_CANCELLED)
 		return ARY_EXIT_STORE;

@@ -2,7 +2,8 @@
 /* Client of a server's change feed (GET /changes), which sends one line of JSON per change. A
  * complete reply ends with a Mark line, which says up to which revision the client has all changes.
  *
- * Threads: one. Limits: a line has at most ARY_RECORD_LINE_BYTES_MAX bytes. */
+ * Threads: one. Limits: a line has at most ARY_RECORD_LINE_BYTES_MAX bytes. A line of a history
+ * query may have twice as many, for the two values of a diff. */
 #ifndef ARY_APP_CLIENT_CHANGE_STREAM_H
 #define ARY_APP_CLIENT_CHANGE_STREAM_H
 
@@ -34,10 +35,12 @@ struct ary_change_query {
 	/* Polled about once a second; returns true to cancel the request. May be NULL. */
 	bool (*should_stop)(void);
 	/* NULL for an ordinary change feed. For a history query, the name of its query parameter:
-	 * "undo" or "at", with `when` as the value. A history query uses only `prefix` of the
-	 * fields above. */
+	 * "undo", "diff" or "at", with `when` as the value. A history query uses only `prefix` of
+	 * the fields above. */
 	const char *history_param;
 	struct ary_bytes when; /* borrowed */
+	const char *more; /* further parameters of a history query, each after an &; may be NULL */
+	const char *feature; /* what the query needs that an older server may lack; may be NULL */
 };
 
 /* A connection to a server's change feed. The caller allocates this and does not move it. */

@@ -57,7 +57,8 @@ static uint64_t count_named_bytes(const struct ary_config *config)
 
 	for (size_t i = 0; i < config->argument_count; i++)
 		longest = ary_max_u64(longest, strlen(config->arguments[i]));
-	return longest + strlen(config->prefix) + strlen(config->contains) + strlen(config->at);
+	return longest + strlen(config->prefix) + strlen(config->contains) + strlen(config->at) +
+	       strlen(config->since) + strlen(config->until) + strlen(config->by);
 }
 
 static enum ary_status serve(const struct ary_config *config, struct ary_error *err)

@@ -308,3 +308,18 @@ void ary_shard_close(struct ary_shard_client *shard)
 	ary_placement_map_free(&shard->map);
 	ary_buf_release(&shard->text);
 }
+
+enum ary_status ary_shard_check_unmoved(struct ary_shard_client *shard, struct ary_error *err)
+{
+	struct ary_buf before = {.size = 0};
+	enum ary_status status = ary_buf_append(&before, ary_buf_view(&shard->text))
+					 ? ary_shard_refresh(shard, err)
+					 : ary_fail(err, ARY_NO_MEMORY, "out of memory");
+
+	if (status == ARY_OK && !ary_bytes_equal(ary_buf_view(&before), ary_buf_view(&shard->text)))
+		status = ary_fail(err, ARY_MOVING,
+				  "%.100s: keys may have moved meanwhile; run the command again",
+				  ary_shard_name(shard));
+	ary_buf_release(&before);
+	return status;
+}

@@ -79,6 +79,11 @@ static inline const char *ary_shard_name(const struct ary_shard_client *shard)
 ARY_MUST_CHECK enum ary_status ary_shard_refresh(struct ary_shard_client *shard,
 						 struct ary_error *err);
 
+/* As ary_shard_refresh, but fails with MOVING if the map has changed. A reply of SHARD may then
+ * lack keys that have moved away. */
+ARY_MUST_CHECK enum ary_status ary_shard_check_unmoved(struct ary_shard_client *shard,
+						       struct ary_error *err);
+
 /* Whether STATUS, of a request to a shard, may mean that a node is down or has no leader. */
 static inline bool ary_shard_is_outage(enum ary_status status)
 {

@@ -217,7 +217,8 @@ static enum ary_exit gather(struct sorter *sorter)
 	const struct ary_change_query query = {.prefix = ary_bytes_of(config->prefix)};
 
 	if (*config->at != '\0')
-		return ary_history_lines_read(config, false, handle_line, sorter, NULL);
+		return ary_history_lines_read(config, ARY_HISTORY_LINES_STATE, handle_line, sorter,
+					      NULL);
 	return ary_change_stream_read(config, &query, handle_line, sorter, NULL);
 }
 

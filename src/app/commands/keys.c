@@ -13,22 +13,6 @@
 #include "base/base64.h"
 #include "log/json_string.h"
 
-static void print_row(struct ary_bytes key, const struct ary_reply *item)
-{
-	const char *text = ary_reply_text(item, "value", NULL);
-	uint64_t size;
-
-	ary_console_show(key);
-	putchar('\t');
-	if (text != NULL)
-		ary_console_show(ary_bytes_of(text));
-	else if (ary_reply_number(item, "size", &size))
-		printf("(%s, %" PRIu64 " byte%s)",
-		       ary_reply_has(item, "value_b64") ? "binary" : "large", size,
-		       size == 1 ? "" : "s");
-	ary_console_write(ary_bytes_of("\n"));
-}
-
 /* Prints ITEM, which was parsed from LINE. */
 static bool print_item(struct ary_bytes line, const struct ary_reply *item, bool as_json)
 {
@@ -44,7 +28,7 @@ static bool print_item(struct ary_bytes line, const struct ary_reply *item, bool
 	else if (as_json)
 		is_whole = ary_multiget_print_item(key, line, item) == ARY_EXIT_OK;
 	else
-		print_row(key, item);
+		ary_multiget_print_row(key, item);
 	ary_buf_release(&decoded);
 	return is_whole;
 }
@@ -78,7 +62,8 @@ enum ary_exit ary_cmd_get(const struct ary_config *config)
 		return ary_multiget_print(config);
 	if (*config->at != '\0' && config->versions)
 		return ary_complain(ARY_EXIT_USAGE, "--at and --versions exclude each other");
-	if (*config->at != '\0' && ary_history_lines_parse_at(config, &when) != ARY_EXIT_OK)
+	if (*config->at != '\0' &&
+	    ary_history_lines_parse("--at", config->at, &when) != ARY_EXIT_OK)
 		return ARY_EXIT_USAGE;
 	enum ary_exit code = ary_inner_server_start(config, ARY_LOCAL_READ);
 	if (code == ARY_EXIT_OK && *config->at == '\0')

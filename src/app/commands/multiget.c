@@ -7,8 +7,9 @@
 
 #include "api/admin/report.h"
 #include "api/reply/reply.h"
-#include "app/client/inner_server.h"
+#include "app/client/connection.h"
 #include "app/client/remote.h"
+#include "app/import/stored_keys.h"
 #include "app/options/console.h"
 #include "base/alloc.h"
 #include "store/multiget/multiget.h"
@@ -20,6 +21,7 @@ struct lookup {
 	struct ary_bytes keys[ARY_MULTIGET_KEYS_MAX];  /* each key once */
 	struct ary_bytes lines[ARY_MULTIGET_KEYS_MAX]; /* in `page`; empty: the key is missing */
 	struct ary_buf page;
+	struct ary_buf writer;	 /* for stat: who has written the value; empty: unknown */
 	struct ary_bytes unread; /* the lines of `page` that are not in `lines` yet */
 };
 
@@ -80,6 +82,46 @@ static enum ary_exit split_page(struct lookup *lookup)
 	return status == ARY_OK ? ARY_EXIT_OK : ary_local_refused(&err);
 }
 
+/* Finds the writer of the first key's value. A multi-get has no writers, but a
+ * list has. A refusal of the list is no failure: the token may lack the permission `read`, and a
+ * server before 0.4.0 lacks `include=by`. */
+static enum ary_exit find_writer(struct lookup *lookup)
+{
+	struct ary_transfer_request request = {.method = ARY_GET,
+					       .fields = {"Accept: application/x-ndjson"}};
+	struct ary_connection remote;
+	struct ary_bytes rest, writer;
+	struct ary_buf storage = {.size = 0};
+	struct ary_error err;
+	uint64_t seq, listed_seq;
+	enum ary_exit code = ary_connection_open(lookup->config, ARY_LOCAL_READ, &remote);
+
+	if (code != ARY_EXIT_OK)
+		return code;
+	ary_connection_add(&remote, "prefix", lookup->keys[0]);
+	ary_connection_add_number(&remote, "limit", 1);
+	ary_connection_add(&remote, "include", ary_bytes_of("by"));
+	if (lookup->config->stale)
+		ary_connection_add(&remote, "consistency", ary_bytes_of("stale"));
+	ary_connection_collect(&remote, &request);
+	if (ary_connection_request(&remote, "/keys", &request, &err) != ARY_OK)
+		remote.page.size = 0;
+	struct ary_reply item = ary_reply_parse(lookup->lines[0]);
+	struct ary_reply listed =
+		ary_reply_parse(ary_bytes_cut(ary_buf_view(&remote.page), '\n', &rest));
+
+	/* Another revision is of a later write. */
+	if (ary_reply_number(&item, "seq", &seq) && ary_reply_number(&listed, "seq", &listed_seq) &&
+	    seq == listed_seq && ary_stored_keys_read_bytes(&listed, "by", &storage, &writer) &&
+	    !ary_buf_append(&lookup->writer, writer))
+		code = ary_complain(ARY_EXIT_STORE, "out of memory");
+	ary_buf_release(&storage);
+	ary_reply_release(&listed);
+	ary_reply_release(&item);
+	ary_connection_close(&remote);
+	return code;
+}
+
 /* ---- Printing ---- */
 
 /* Prints LINE, the JSON object of KEY. */
@@ -102,6 +144,22 @@ enum ary_exit ary_multiget_print_item(struct ary_bytes key, struct ary_bytes lin
 	(void)ary_console_flush();
 	(void)ary_console_miss("Value left out for its size (get it alone, without --json)", key);
 	return ARY_EXIT_STORE;
+}
+
+void ary_multiget_print_row(struct ary_bytes key, const struct ary_reply *item)
+{
+	const char *text = ary_reply_text(item, "value", NULL);
+	uint64_t size;
+
+	ary_console_show(key);
+	putchar('\t');
+	if (text != NULL)
+		ary_console_show(ary_bytes_of(text));
+	else if (ary_reply_number(item, "size", &size))
+		printf("(%s, %" PRIu64 " byte%s)",
+		       ary_reply_has(item, "value_b64") ? "binary" : "large", size,
+		       size == 1 ? "" : "s");
+	ary_console_write(ary_bytes_of("\n"));
 }
 
 static enum ary_exit print_json_with_value(struct ary_bytes key, struct ary_bytes line)
@@ -166,11 +224,19 @@ static enum ary_exit look_up(const struct ary_config *config, bool with_value, p
 		code = ary_local_refuse_moved(ary_inner_server_store(), lookup->keys[i]);
 	if (code == ARY_EXIT_OK)
 		code = ary_remote_multiget(config, with_value, &lookup->page);
-	code = ary_inner_server_stop(code);
 	if (code == ARY_EXIT_OK)
 		code = split_page(lookup);
+	if (code == ARY_EXIT_OK && print == print_attributes && lookup->lines[0].size > 0)
+		code = find_writer(lookup);
+	code = ary_inner_server_stop(code);
 	if (code == ARY_EXIT_OK)
 		code = print_keys(lookup, print);
+	if (code == ARY_EXIT_OK && lookup->writer.size > 0) {
+		printf("by ");
+		ary_console_show(ary_buf_view(&lookup->writer));
+		putchar('\n');
+	}
+	ary_buf_release(&lookup->writer);
 	ary_buf_release(&lookup->page);
 	free(lookup);
 	return code;

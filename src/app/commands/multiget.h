@@ -16,4 +16,8 @@ enum ary_exit ary_multiget_print(const struct ary_config *config);
 enum ary_exit ary_multiget_print_item(struct ary_bytes key, struct ary_bytes line,
 				      const struct ary_reply *item);
 
+/* Prints a line for people: KEY, a tab, and the value of ITEM. Of a binary or large value, prints
+ * the size. */
+void ary_multiget_print_row(struct ary_bytes key, const struct ary_reply *item);
+
 #endif

@@ -59,32 +59,39 @@ static void close_plan(struct undo *undo, bool is_applied)
 	ary_buf_release(&undo->path);
 }
 
+/* Returns how the command that reverses an undo differs from it, up to the point in time. */
+static const char *way_back(const struct ary_config *config)
+{
+	return config->deleted ? "run the same command without --deleted, and with --at "
+			       : "run the same command with --at ";
+}
+
 /* Warns of an explicitly empty --prefix, which often comes from an unset variable. AT is the point
  * in time before the undo; NULL for a dry run. */
 static void warn_of_empty_prefix(const struct ary_config *config, const char *at)
 {
 	if (config->is_set[ARY_OPTION_prefix] && *config->prefix == '\0')
-		ary_warn("--prefix is empty, so this undo covers all keys%s%s",
-			 at != NULL ? "; to reverse it, run the same command with --at " : "",
+		ary_warn("--prefix is empty, so this undo covers all keys%s%s%s",
+			 at != NULL ? "; to reverse it, " : "", at != NULL ? way_back(config) : "",
 			 at != NULL ? at : "");
 }
 
 /* Tells the user how to go back to AT, but only if standard error is a terminal. */
-static void print_way_back(const char *at)
+static void print_way_back(const struct ary_config *config, const char *at)
 {
 	if (!ary_is_terminal(2))
 		return;
 	(void)fflush(stdout);
-	ary_warn("to undo this, run the same command with --at %s", at);
+	ary_warn("to undo this, %s%s", way_back(config), at);
 }
 
-static void print_revert_hint(const struct undo *undo)
+static void print_revert_hint(const struct ary_config *config, const struct undo *undo)
 {
 	char at[ARY_U64_DIGITS_MAX + 1];
 
 	(void)snprintf(at, sizeof(at), "%" PRIu64, undo->mark.seq);
 	if (undo->mark.seq > 0)
-		print_way_back(at);
+		print_way_back(config, at);
 }
 
 static void print_counts(const struct ary_importer_report *report)
@@ -99,7 +106,8 @@ static enum ary_exit apply_undo(const struct ary_config *config, struct undo *un
 	const struct ary_import_source lines = {.config = config, .lines = &undo->lines};
 	struct ary_importer_report report;
 	char before[ARY_U64_DIGITS_MAX + 1];
-	enum ary_exit code = ary_history_lines_read(config, true, save_line, undo, &undo->mark);
+	enum ary_exit code = ary_history_lines_read(config, ARY_HISTORY_LINES_UNDO, save_line, undo,
+						    &undo->mark);
 
 	if (undo->err.status != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s", undo->err.text);
@@ -112,19 +120,20 @@ static enum ary_exit apply_undo(const struct ary_config *config, struct undo *un
 	code = ary_import_lines(&lines, ary_inner_server_store(), &report);
 	if (code != ARY_EXIT_OK) {
 		/* Some lines may have been applied. */
-		print_revert_hint(undo);
+		print_revert_hint(config, undo);
 		return code;
 	}
 	print_counts(&report);
 	if (report.sets + report.removes > report.conflicts)
-		print_revert_hint(undo);
+		print_revert_hint(config, undo);
 	return ARY_EXIT_OK;
 }
 
 static enum ary_exit run(const struct ary_config *config, struct undo *undo)
 {
 	if (config->dry_run)
-		return ary_history_lines_read(config, true, print_line, undo, &undo->mark);
+		return ary_history_lines_read(config, ARY_HISTORY_LINES_UNDO, print_line, undo,
+					      &undo->mark);
 	if (ary_temp_file_open_named(&undo->lines, &undo->err) != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s", undo->err.text);
 	undo->err.status = ARY_OK;
@@ -134,76 +143,26 @@ static enum ary_exit run(const struct ary_config *config, struct undo *undo)
 /* ---- A store with shards ---- */
 
 struct sharded {
-	struct ary_topology topology;
-	/* Which shards own keys with the prefix. One more stands for keys without a known owner. */
-	bool is_owner[ARY_TOPOLOGY_SHARDS_MAX + 1];
-	size_t owner_count;
+	struct ary_fan_out owners;
 	uint64_t time_ms; /* of --at */
 	struct ary_importer_report sum;
 	struct undo undo; /* of the last shard */
 };
 
-static bool note_owner(void *context, struct ary_shard_client *owner, struct ary_bytes prefix)
-{
-	struct sharded *sharded = context;
-	bool *is_owner = &sharded->is_owner[ary_fan_out_index(&sharded->topology, owner)];
-
-	if (owner == NULL)
-		ary_warn("the keys below '%.*s' are left out, because their owner is not "
-			 "known; see 'aryavarth places'",
-			 (int)prefix.size, (const char *)prefix.data);
-	sharded->owner_count += !*is_owner;
-	*is_owner = true;
-	return true;
-}
-
-/* Fails with MOVING if the placement map of SHARD has changed since the topology was read. The undo
- * lines of SHARD may then lack keys that have moved away. */
-static enum ary_status check_unmoved(struct ary_shard_client *shard, struct ary_error *err)
-{
-	struct ary_buf before = {.size = 0};
-	enum ary_status status = ary_buf_append(&before, ary_buf_view(&shard->text))
-					 ? ary_shard_refresh(shard, err)
-					 : ary_fail(err, ARY_NO_MEMORY, "out of memory");
-
-	if (status == ARY_OK && !ary_bytes_equal(ary_buf_view(&before), ary_buf_view(&shard->text)))
-		status = ary_fail(err, ARY_MOVING,
-				  "%.100s: keys may have moved meanwhile; run the command again",
-				  ary_shard_name(shard));
-	ary_buf_release(&before);
-	return status;
-}
-
 /* Calls VISIT for each undo line of SHARD. */
 static enum ary_status read_shard(struct sharded *sharded, struct ary_shard_client *shard,
 				  ary_change_visit visit, struct ary_error *err)
 {
-	const struct ary_config *config = sharded->topology.config;
-	struct ary_change_query query = {.prefix = ary_bytes_of(config->prefix),
-					 .history_param = "undo",
-					 .when = ary_bytes_of(config->at)};
-	uint64_t now_ms = ary_wall_ms(ary_env_posix()), time_ms;
-	char age[ARY_U64_DIGITS_MAX + sizeof("ms")];
-	struct ary_change_stream changes;
-	enum ary_status status = ary_change_stream_open_at(&shard->server, &changes, err);
+	const struct ary_history_lines_pass pass = {.kind = ARY_HISTORY_LINES_UNDO,
+						    .time_ms = sharded->time_ms,
+						    .visit = visit,
+						    .context = &sharded->undo};
+	enum ary_status status =
+		ary_history_lines_read_shard(shard, &pass, &sharded->undo.mark, err);
 
-	if (status != ARY_OK)
-		return status;
-	/* An age grows while earlier shards are undone, so that all go back to the same moment. */
-	(void)snprintf(age, sizeof(age), "%" PRIu64 "ms",
-		       now_ms - ary_min_u64(now_ms, sharded->time_ms));
-	if (!ary_date_parse_rfc3339(query.when, &time_ms))
-		query.when = ary_bytes_of(age);
-	status = ary_change_stream_get(&changes, &query, visit, &sharded->undo, err);
 	if (status == ARY_CANCELLED)
 		*err = sharded->undo.err;
-	if (status == ARY_OK)
-		sharded->undo.mark = changes.mark;
-	if (status == ARY_OK && changes.mark.partial && !ary_change_stream_warn_excepted(&changes))
-		ary_warn("%.100s: the token may write only some of the keys",
-			 ary_shard_name(shard));
-	ary_change_stream_close(&changes);
-	return status == ARY_OK ? check_unmoved(shard, err) : status;
+	return status;
 }
 
 /* Reads and applies the undo lines of SHARD. REPORT gets their counts, or the error. */
@@ -211,7 +170,7 @@ static enum ary_status apply_shard(struct sharded *sharded, struct ary_shard_cli
 				   struct ary_importer_report *report)
 {
 	struct undo *undo = &sharded->undo;
-	const struct ary_import_source lines = {.config = sharded->topology.config,
+	const struct ary_import_source lines = {.config = sharded->owners.topology.config,
 						.lines = &undo->lines};
 	enum ary_status status = ary_temp_file_open_named(&undo->lines, &report->error);
 
@@ -229,7 +188,7 @@ static enum ary_status apply_shard(struct sharded *sharded, struct ary_shard_cli
 static bool run_shard(struct sharded *sharded, struct ary_shard_client *shard)
 {
 	struct ary_importer_report report = {.lines = 0};
-	bool is_dry = sharded->topology.config->dry_run;
+	bool is_dry = sharded->owners.topology.config->dry_run;
 	enum ary_status status = is_dry ? read_shard(sharded, shard, print_line, &report.error)
 					: apply_shard(sharded, shard, &report);
 
@@ -250,26 +209,27 @@ static bool run_shard(struct sharded *sharded, struct ary_shard_client *shard)
 
 static enum ary_exit run_owners(struct sharded *sharded)
 {
-	const struct ary_topology *topology = &sharded->topology;
+	const struct ary_fan_out *owners = &sharded->owners;
+	const struct ary_topology *topology = &owners->topology;
 	const struct ary_importer_report *sum = &sharded->sum;
-	bool is_done = !sharded->is_owner[topology->count];
+	bool is_done = !owners->lacks_owner;
 	char begun[ARY_DATE_RFC3339_BYTES];
 
 	ary_date_format_rfc3339(ary_wall_ms(ary_env_posix()), begun);
 	if (!topology->config->dry_run)
 		warn_of_empty_prefix(topology->config, begun);
-	for (size_t i = 0; i < topology->count; i++)
-		if (sharded->is_owner[i] && !run_shard(sharded, topology->shards[i]))
+	for (size_t i = 0; i < owners->count; i++)
+		if (!run_shard(sharded, owners->shards[i]))
 			is_done = false;
 	if (topology->config->dry_run)
 		return is_done ? ARY_EXIT_OK : ARY_EXIT_MISS;
 	if (is_done)
 		print_counts(sum);
 	if (!is_done || sum->sets + sum->removes > sum->conflicts) {
-		if (sharded->owner_count > 1)
-			print_way_back(begun);
+		if (owners->count + owners->lacks_owner > 1)
+			print_way_back(topology->config, begun);
 		else
-			print_revert_hint(&sharded->undo);
+			print_revert_hint(topology->config, &sharded->undo);
 	}
 	return is_done ? ARY_EXIT_OK : ARY_EXIT_MISS;
 }
@@ -277,15 +237,11 @@ static enum ary_exit run_owners(struct sharded *sharded)
 static enum ary_exit run_shards(const struct ary_config *config, uint64_t time_ms)
 {
 	struct sharded sharded = {.time_ms = time_ms};
-	enum ary_exit code;
+	enum ary_exit code = ary_fan_out_open(config, &sharded.owners);
 
-	ary_topology_run(config, config->server, &sharded.topology);
-	code = sharded.topology.count > 0 && ary_fan_out_each_owner(&sharded.topology,
-								    ary_bytes_of(config->prefix),
-								    note_owner, &sharded)
-		       ? run_owners(&sharded)
-		       : ARY_EXIT_STORE;
-	ary_topology_close(&sharded.topology);
+	if (code != ARY_EXIT_STORE)
+		code = run_owners(&sharded);
+	ary_fan_out_close(&sharded.owners);
 	return code;
 }
 
@@ -296,8 +252,10 @@ enum ary_exit ary_cmd_undo(const struct ary_config *config)
 	enum ary_exit code;
 
 	if (*config->at == '\0')
-		return ary_complain(ARY_EXIT_USAGE, "undo needs --at, such as --at 2h");
-	code = ary_history_lines_parse_at(config, &when);
+		return ary_complain(ARY_EXIT_USAGE,
+				    "undo needs --at, such as --at 2h; 'aryavarth log' lists the "
+				    "changes, and --at 42~ is just before revision 42");
+	code = ary_history_lines_parse("--at", config->at, &when);
 	if (code != ARY_EXIT_OK)
 		return code;
 	if (config->dry_run)
@@ -309,9 +267,5 @@ enum ary_exit ary_cmd_undo(const struct ary_config *config)
 	if (code == ARY_EXIT_OK)
 		code = ary_inner_server_stop(run(config, &undo));
 	close_plan(&undo, code == ARY_EXIT_OK);
-	/* A time is for all shards, but the token could not find the others. A warning has said
-	 * so. */
-	return code == ARY_EXIT_OK && config->on_server && !when.is_seq && undo.mark.elsewhere
-		       ? ARY_EXIT_MISS
-		       : code;
+	return ary_fan_out_judge(config, code, !when.is_seq && undo.mark.elsewhere);
 }

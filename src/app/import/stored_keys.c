@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 #include "app/import/stored_keys.h"
 
+#include <stdio.h>
+
 #include "api/message/date.h"
 #include "base/base64.h"
 #include "log/meta.h"
 
-enum { PAGE_KEYS = 1000 };
+enum { PAGE_KEYS = 1000, NAME_BYTES = 32 };
 
 struct listing {
 	struct ary_connection *remote;
@@ -19,12 +21,14 @@ struct listing {
 	struct ary_buf value;
 };
 
-/* Reads the member NAME of ITEM, or else the member NAME64 in base64. */
-static bool read_bytes(const struct ary_reply *item, const char *name, const char *name64,
-		       struct ary_buf *storage, struct ary_bytes *out)
+bool ary_stored_keys_read_bytes(const struct ary_reply *reply, const char *name,
+				struct ary_buf *storage, struct ary_bytes *out)
 {
-	const char *text = ary_reply_text(item, name, NULL);
-	const char *base64 = ary_reply_text(item, name64, NULL);
+	char name64[NAME_BYTES];
+
+	(void)snprintf(name64, sizeof(name64), "%s_b64", name);
+	const char *text = ary_reply_text(reply, name, NULL);
+	const char *base64 = ary_reply_text(reply, name64, NULL);
 
 	storage->size = 0;
 	if (text == NULL &&
@@ -37,15 +41,14 @@ static bool read_bytes(const struct ary_reply *item, const char *name, const cha
 bool ary_stored_keys_read_name(const struct ary_reply *reply, struct ary_buf *storage,
 			       struct ary_bytes *out)
 {
-	return read_bytes(reply, "key", "key_b64", storage, out);
+	return ary_stored_keys_read_bytes(reply, "key", storage, out);
 }
 
-/* 0: ITEM has no such time. */
-static uint64_t time_of(const struct ary_reply *item, const char *name)
+uint64_t ary_stored_keys_read_time(const struct ary_reply *reply, const char *name)
 {
 	uint64_t ms;
 
-	return ary_date_parse_rfc3339(ary_bytes_of(ary_reply_text(item, name, "")), &ms) ? ms : 0;
+	return ary_date_parse_rfc3339(ary_bytes_of(ary_reply_text(reply, name, "")), &ms) ? ms : 0;
 }
 
 /* A page has the metadata in its canonical form. No string has this text, for its bare quotes. */
@@ -71,10 +74,10 @@ static enum ary_status take_item(struct listing *listing, struct ary_bytes line,
 				 const struct ary_reply *item, struct ary_error *err)
 {
 	struct ary_stored_key stored = {
-		.modified_ms = time_of(item, "modified"),
+		.modified_ms = ary_stored_keys_read_time(item, "modified"),
 		.attributes = {.type = ary_bytes_of(ary_reply_text(item, "type", "")),
 			       .encoding = ary_bytes_of(ary_reply_text(item, "encoding", "")),
-			       .expires_ms = time_of(item, "expires"),
+			       .expires_ms = ary_stored_keys_read_time(item, "expires"),
 			       .meta = meta_of(line)},
 	};
 
@@ -92,7 +95,8 @@ static enum ary_status take_item(struct listing *listing, struct ary_bytes line,
 	    !ary_reply_number(item, "seq", &stored.seq) ||
 	    !(listing->is_keys_only || ary_reply_number(item, "size", &stored.size)))
 		return refuse_page(listing, err);
-	stored.has_value = read_bytes(item, "value", "value_b64", &listing->value, &stored.value);
+	stored.has_value =
+		ary_stored_keys_read_bytes(item, "value", &listing->value, &stored.value);
 	return listing->visit(listing->context, &stored, err);
 }
 

@@ -45,8 +45,15 @@ ARY_MUST_CHECK enum ary_status ary_stored_keys_get(struct ary_connection *remote
 						   ary_stored_keys_visitor visit, void *context,
 						   struct ary_error *err);
 
-/* Sets *OUT to the member "key" or "key_b64" of REPLY. *OUT borrows from REPLY or from STORAGE,
- * which is emptied first. False: there is no such member, or no memory. */
+/* Sets *OUT to the member NAME or NAME_b64 of REPLY. *OUT borrows from REPLY or from STORAGE, which
+ * is emptied first. False: there is no such member, or no memory. */
+ARY_MUST_CHECK bool ary_stored_keys_read_bytes(const struct ary_reply *reply, const char *name,
+					       struct ary_buf *storage, struct ary_bytes *out);
+
+/* Returns the member NAME of REPLY in milliseconds since 1970. 0: there is no such time. */
+uint64_t ary_stored_keys_read_time(const struct ary_reply *reply, const char *name);
+
+/* As ary_stored_keys_read_bytes, for the member "key". */
 ARY_MUST_CHECK bool ary_stored_keys_read_name(const struct ary_reply *reply,
 					      struct ary_buf *storage, struct ary_bytes *out);
 

@@ -225,14 +225,16 @@ static enum ary_status read_words(struct parser *parser, struct ary_error *err)
 	return ARY_OK;
 }
 
-/* Makes the argument of list and watch their --prefix. */
+/* Makes the argument of list, watch, log, diff and undo their --prefix. */
 static enum ary_status read_prefix_argument(struct parser *parser, struct ary_error *err)
 {
+	const uint64_t commands = ARY_FOR_LIST | ARY_FOR_WATCH | ARY_FOR_LOG | ARY_FOR_DIFF |
+				  ARY_FOR_UNDO;
 	struct ary_config *config = parser->config;
 
 	if (parser->command == ARY_FOR_WATCH && config->is_repeated[ARY_OPTION_prefix])
 		return ary_fail(err, ARY_INVALID, "give one --prefix; run watch once for each");
-	if (!(parser->command & (ARY_FOR_LIST | ARY_FOR_WATCH)) || config->argument_count == 0)
+	if (!(parser->command & commands) || config->argument_count == 0)
 		return ARY_OK;
 	if (parser->given[ARY_OPTION_prefix])
 		return ary_fail(err, ARY_INVALID, "give PREFIX or --prefix, not both");

@@ -55,13 +55,15 @@ enum {
 	ARY_FOR_BACKUP = 1 << 26,
 	ARY_FOR_RESTORE = 1 << 27,
 	ARY_FOR_RUN = 1 << 28,
+	ARY_FOR_LOG = 1 << 29,
+	ARY_FOR_DIFF = 1 << 30,
 	/* These commands change a value without replacing it. */
 	ARY_FOR_UPDATE = ARY_FOR_INCR | ARY_FOR_EXPIRE | ARY_FOR_PATCH,
 	ARY_FOR_WRITE = ARY_FOR_SERVE | ARY_FOR_SET | ARY_FOR_RM | ARY_FOR_IMPORT | ARY_FOR_UNDO |
 			ARY_FOR_UPDATE | ARY_FOR_RESTORE,
 	ARY_FOR_STORE = ARY_FOR_WRITE | ARY_FOR_GET | ARY_FOR_LIST | ARY_FOR_COMPACT |
 			ARY_FOR_STATS | ARY_FOR_EXPORT | ARY_FOR_STAT | ARY_FOR_BACKUP |
-			ARY_FOR_RUN,
+			ARY_FOR_RUN | ARY_FOR_LOG | ARY_FOR_DIFF,
 	/* These commands work on a directory or on a server. */
 	ARY_FOR_DATA = ARY_FOR_STORE & ~ARY_FOR_SERVE,
 	/* These commands send requests to a server. */

@@ -33,6 +33,9 @@ static const struct synonym command_synonyms[] = {
 	{ "check", "verify" }, { "fsck", "verify" },
 	{ "repair", "salvage" }, { "recover", "salvage" }, { "rescue", "salvage" },
 	{ "dump", "export" }, { "load", "import" }, { "snapshot", "backup" },
+	{ "history", "log" }, { "blame", "log" }, { "audit", "log" }, { "changes", "log" },
+	{ "compare", "diff" }, { "revert", "undo" }, { "rollback", "undo" },
+	{ "undelete", "undo --deleted" },
 	{ "gc", "compact" }, { "vacuum", "compact" },
 	{ NULL, NULL },
 };
@@ -50,6 +53,7 @@ static const struct synonym option_synonyms[] = {
 	{ "rev", "if-match" }, { "revision", "if-match" }, { "etag", "if-match" },
 	{ "r", "prefix" }, { "recursive", "prefix" }, { "recurse", "prefix" },
 	{ "consistency", "stale" }, { "token", "token-file" }, { "token-file", "tokens" },
+	{ "author", "by" }, { "writer", "by" }, { "user", "by" },
 	{ "content-type", "type" }, { "mime", "type" },
 	{ "n", "limit" }, { "count", "limit" }, { "max", "limit" }, { "j", "json" },
 	{ "v", "log-level" }, { "verbose", "log-level" }, { "debug", "log-level" },

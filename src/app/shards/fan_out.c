@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include "app/shards/fan_out.h"
 
+#include "app/options/console.h"
+
 bool ary_fan_out_is_needed(const struct ary_config *config, struct ary_bytes prefix)
 {
 	struct ary_shard_client shard;
@@ -60,4 +62,38 @@ size_t ary_fan_out_index(const struct ary_topology *topology, const struct ary_s
 	while (i < topology->count && topology->shards[i] != shard)
 		i++;
 	return i;
+}
+
+/* Until the search ends, each of `shards` has the index that it has in the topology. */
+static bool note_owner(void *context, struct ary_shard_client *owner, struct ary_bytes prefix)
+{
+	struct ary_fan_out *owners = context;
+
+	if (owner != NULL) {
+		owners->shards[ary_fan_out_index(&owners->topology, owner)] = owner;
+		return true;
+	}
+	ary_warn("the keys below '%.*s' are left out, because their owner is not known; see "
+		 "'aryavarth places'",
+		 (int)prefix.size, (const char *)prefix.data);
+	owners->lacks_owner = true;
+	return true;
+}
+
+enum ary_exit ary_fan_out_open(const struct ary_config *config, struct ary_fan_out *out)
+{
+	memset(out, 0, sizeof(*out));
+	ary_topology_run(config, config->server, &out->topology);
+	if (out->topology.count == 0)
+		return ARY_EXIT_STORE;
+	(void)ary_fan_out_each_owner(&out->topology, ary_bytes_of(config->prefix), note_owner, out);
+	for (size_t i = 0; i < out->topology.count; i++)
+		if (out->shards[i] != NULL)
+			out->shards[out->count++] = out->shards[i];
+	return out->lacks_owner ? ARY_EXIT_MISS : ARY_EXIT_OK;
+}
+
+void ary_fan_out_close(struct ary_fan_out *owners)
+{
+	ary_topology_close(&owners->topology);
 }

@@ -222,7 +222,8 @@ static enum ary_exit read_feed(struct loader *loader)
 
 	/* Only `export` has --at, and its one prefix is --prefix. */
 	if (config->is_set[ARY_OPTION_at])
-		return ary_history_lines_read(config, false, handle_line, loader, NULL);
+		return ary_history_lines_read(config, ARY_HISTORY_LINES_STATE, handle_line, loader,
+					      NULL);
 	return ary_change_stream_read(config, &query, handle_line, loader, NULL);
 }
 
