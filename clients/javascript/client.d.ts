@@ -24,6 +24,8 @@ export type Fetch = (url: string, init: any) => Promise<any>
 export type Format = 'text' | 'json' | 'bytes'
 /** Seconds, which are rounded up; a duration such as '15m'; or 'none'. */
 export type Ttl = number | string
+/** A revision, a time, an age such as '1h', or '42~' for just before revision 42. */
+export type When = number | Date | string
 
 export interface CallOptions {
   timeout?: number
@@ -44,8 +46,8 @@ export interface ReadOptions extends CallOptions {
 }
 
 export interface GetOptions extends ReadOptions {
-  /** A point-in-time read: a revision, a time, or an age such as '1h'. */
-  at?: number | Date | string
+  /** A point-in-time read. */
+  at?: When
 }
 
 export interface ListOptions extends ReadOptions {
@@ -58,6 +60,21 @@ export interface ListOptions extends ReadOptions {
   limit?: number
   /** With false, each `value` is undefined. */
   values?: boolean
+}
+
+export interface LogOptions extends ReadOptions {
+  /** Only changes after this point. */
+  since?: When
+  /** Only changes up to and including this point. */
+  until?: When
+  /** Only changes of this writer. */
+  by?: string
+  /** The most changes, over all pages. */
+  limit?: number
+  /** With true, each 'set' has its `value`, unless that is large: see `get(key, {at: seq})`. */
+  values?: boolean
+  /** Accepts a partial log, and is called once for each gap. */
+  onPartial?: (gap: Gap) => unknown
 }
 
 export interface WatchOptions extends ReadOptions {
@@ -134,6 +151,23 @@ export interface Version {
   by?: string
 }
 
+export interface LogEntry<T = any> extends Version {
+  key: string
+  /** The bytes of the value of a 'set'. */
+  size?: number
+  value?: T
+}
+
+/** Why a log is partial. */
+export interface Gap {
+  /** 'retention', 'excepted', 'restored', 'moved', 'elsewhere', 'permission', or a future one. */
+  reason: string
+  /** Only keys with this prefix are affected. */
+  prefix?: string
+  /** Only changes up to this time are affected. */
+  since?: Date
+}
+
 export interface Lock {
   /** A revision, higher than that of every earlier holder. */
   readonly fencingToken: number
@@ -208,6 +242,14 @@ export interface Client {
   count(prefix?: string, options?: CallOptions): Promise<number>
   /** The versions that the server keeps, newest first. `get(key, {at: seq})` reads one. */
   history(key: string, options?: CallOptions): AsyncGenerator<Version, void>
+  /**
+   * The changes that the server keeps of all keys with a prefix, newest first.
+   *
+   * Without `onPartial`, it throws LivesElsewhere if another shard owns some of the keys, and
+   * NotAllowed if the token may write only some. If `since` is before the start of the history, it
+   * throws the problem 'past-not-kept' after the last change.
+   */
+  log<T = any>(prefix?: string, options?: LogOptions): AsyncGenerator<LogEntry<T>, void>
   /**
    * The keys with a prefix, and then each change. Connects when the loop begins, and resumes by
    * itself.

@@ -6,9 +6,9 @@ import {PreconditionFailed, TooLarge, Unavailable} from './errors.js'
 import {Failover} from './failover.js'
 import {checkPrefix, keyOf, pathOf, queryOf} from './keys.js'
 import {Lock} from './lock.js'
+import {log, versionOf, whenOf} from './log.js'
 import {
-  EVENTS, changeOf, checkOptions, entryOfItem, entryOfReply, hasExisted, headersOf, jsonOf, seqOf,
-  ttlOf
+  changeOf, checkOptions, entryOfItem, entryOfReply, hasExisted, headersOf, jsonOf, seqOf, ttlOf
 } from './messages.js'
 import {multiGet} from './multiget.js'
 import {readOmitted} from './omitted.js'
@@ -248,12 +248,15 @@ class Client {
     for (let next; next !== null;) {
       const path = pathOf(key, {history: true, next})
       const page = jsonOf(await this.#failover.send({path}, options), 'next')
-      for (const item of page.versions) {
-        const by = keyOf(item, 'by') || undefined
-        yield {event: EVENTS[item.cmd], seq: item.seq, time: new Date(item.modified), by}
-      }
+      for (const item of page.versions) yield versionOf(item)
       next = page.next
     }
+  }
+
+  /** @type {Calls['log']} */
+  async *log(prefix = '', options = {}) {
+    checkOptions(options, ['since', 'until', 'by', 'limit', 'values', 'onPartial', ...READ])
+    yield* log(this.#failover, checkPrefix(prefix), options)
   }
 
   /** @type {Calls['watch']} */
@@ -283,7 +286,7 @@ class Client {
    */
   async #read(key, options, mode) {
     checkOptions(options, GET)
-    const at = typeof options.at === 'object' ? options.at.toISOString() : options.at
+    const at = whenOf(options.at)
     const request = {path: pathOf(key, {at}), mayBeMissing: true, ...mode}
     const reply = await this.#failover.send(request, options)
     if (reply.status === 404) return undefined

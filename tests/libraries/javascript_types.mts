@@ -21,6 +21,9 @@ await kv.incr('a').catch((error: unknown) => error instanceof RateLimited && err
 await connect({counters: 'json'}).incr('a')
   .catch((error: AryavarthError) => error.expires?.getTime())
 for await (const {by} of kv.history('a')) by?.trim()
+for await (const {key, value} of kv.log<number>('a', {onPartial: gap => gap.since?.getTime()})) {
+  key.repeat(value ?? 0)
+}
 
 // @ts-expect-error: the option is `servers`
 connect({server: 'kv1:8080'})

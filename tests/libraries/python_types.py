@@ -10,6 +10,7 @@ def blocking(kv: Client) -> int:
     kv.entry("k").seq  # type: ignore[union-attr]
     next(kv.list()).event  # type: ignore[attr-defined]
     next(kv.history("k")).by.strip()  # type: ignore[union-attr]
+    next(kv.log("k", since="1d", on_partial=print)).size + 1  # type: ignore[operator]
     Client(counters="number")  # type: ignore[arg-type]
     kv.transaction([Set("k", 1, ttl="1h")])
     with kv as same, same.lock("k") as lock, open("file", "rb") as file:

@@ -8,11 +8,11 @@ from ._clients import AsyncClient, AsyncLock, Client, Lock
 from ._errors import (AryavarthError, DecodeError, LivesElsewhere, Locked, LockLost, NotAllowed,
                       OutcomeUnknown, PreconditionFailed, RateLimited, StorageFull, TooLarge,
                       Unavailable)
-from ._types import Change, Check, Delete, Entry, Set, Version
+from ._types import Change, Check, Delete, Entry, Gap, LogEntry, Set, Version
 
 __all__ = [
     "AryavarthError", "AsyncClient", "AsyncLock", "Change", "Check", "Client", "DecodeError",
-    "Delete", "Entry", "LivesElsewhere", "Lock", "LockLost", "Locked", "NotAllowed",
-    "OutcomeUnknown", "PreconditionFailed", "RateLimited", "Set", "StorageFull", "TooLarge",
-    "Unavailable", "Version",
+    "Delete", "Entry", "Gap", "LivesElsewhere", "Lock", "LockLost", "Locked", "LogEntry",
+    "NotAllowed", "OutcomeUnknown", "PreconditionFailed", "RateLimited", "Set", "StorageFull",
+    "TooLarge", "Unavailable", "Version",
 ]

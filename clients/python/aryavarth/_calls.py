@@ -12,13 +12,15 @@ from typing import Any
 
 from ._cluster import Cluster
 from ._errors import AryavarthError, PreconditionFailed, TooLarge, is_temporary
+from ._log import Gaps, log_entry_of
 from ._protocol import (EPOCH, EVENTS, MILLISECOND, MISSING, Json, Reply, Request, at_parameter,
                         bytes_of, change_json, condition, entry_of, integer, key_bytes, key_of,
                         key_target, multi_get_requests, parse_time, prefix_bytes, put_request,
                         target, transaction_request, ttl_parameter, value_headers)
 from ._runtime import now, sleep
 from ._streams import Source, upload, watch
-from ._types import Change, Check, Counters, Delete, Entry, Format, Meta, Set, Ttl, Version, When
+from ._types import (Change, Check, Counters, Delete, Entry, Format, Gap, LogEntry, Meta, Set, Ttl,
+                     Version, When)
 from ._values import BYTES, check_format, encode, format_of
 
 PAGE_KEYS = 1000
@@ -264,6 +266,46 @@ class Calls:
                               by=key_of(item, "by") or None)
             if (cursor := page["next"]) is None:
                 return
+
+    async def log(self, prefix: str = "", *, since: When | None = None, until: When | None = None,
+                  by: str | None = None, limit: int | None = None, values: bool = False,
+                  as_: Format | None = None, on_partial: Callable[[Gap], object] | None = None,
+                  timeout: float | None = None) -> AsyncGenerator[LogEntry, None]:
+        """Yields the kept changes of all keys with this prefix, newest first: after `since`, up to
+        and including `until`, and of the writer `by`. With `values`, each "set" has its value,
+        unless that is large: see `get(key, at=seq)`. `timeout` limits the time without progress.
+
+        `on_partial` accepts a partial log, and is called once for each gap. Without it, the call
+        raises LivesElsewhere if another shard owns some of the keys, and NotAllowed if the token
+        may write only some. If `since` is before the start of the history, it raises the problem
+        "past-not-kept" after the last change."""
+        check_format(as_)
+        stall = self._cluster.timeout(timeout)
+        left = 2 ** 63 if limit is None else integer("limit", limit, 0)
+        query = {"prefix": prefix_bytes(prefix), "since": at_parameter(since, "since"),
+                 "until": at_parameter(until, "until"), "include": "value" if values else None,
+                 "by": None if by is None else key_bytes(by, may_be_empty=True)}
+        cursor, gaps = None, Gaps(on_partial)
+        while left > 0:
+            path = target("/history", limit=min(left, PAGE_KEYS), next=cursor, **query)
+            page = await self._read_log_page(path, stall)
+            gaps.note(page)
+            for item in page["changes"]:
+                left -= 1
+                yield log_entry_of(item, as_)
+            if (cursor := page["next"]) is None:
+                break
+        if since is not None and left > 0:
+            gaps.check_none()
+
+    async def _read_log_page(self, path: str, stall: float) -> Json:
+        try:
+            return (await self._send(Request("GET", path, stall=stall), stall)).json("changes")
+        except AryavarthError as error:
+            if error.status != 404 or not error.problem:
+                raise
+            raise AryavarthError("the server lacks the log of a prefix; upgrade the server",
+                                 error.status, error.problem, error.details) from None
 
     def watch(self, prefix: str = "", *, as_: Format | None = None, existing: bool = True,
               timeout: float | None = None) -> AsyncGenerator[Change, None]:

@@ -15,7 +15,8 @@ from ._connection import AsyncConnection, BlockingConnection
 from ._lease import Lease
 from ._runtime import T, Tasks, Threads, finish, iterate
 from ._streams import Download, Source
-from ._types import Change, Check, Counters, Delete, Entry, Format, Meta, Set, Ttl, Version, When
+from ._types import (Change, Check, Counters, Delete, Entry, Format, Gap, LogEntry, Meta, Set, Ttl,
+                     Version, When)
 
 
 class Lock(Lease[threading.Event]):
@@ -169,6 +170,22 @@ class Client:
     def history(self, key: str, *, timeout: float | None = None) -> Generator[Version, None, None]:
         """Yields the changes of the key, newest first."""
         return iterate(self._calls.history(key, timeout=timeout))
+
+    def log(self, prefix: str = "", *, since: When | None = None, until: When | None = None,
+            by: str | None = None, limit: int | None = None, values: bool = False,
+            as_: Format | None = None, on_partial: Callable[[Gap], object] | None = None,
+            timeout: float | None = None) -> Generator[LogEntry, None, None]:
+        """Yields the kept changes of all keys with this prefix, newest first: after `since`, up to
+        and including `until`, and of the writer `by`. With `values`, each "set" has its value,
+        unless that is large: see `get(key, at=seq)`. `timeout` limits the time without progress.
+
+        `on_partial` accepts a partial log, and is called once for each gap. Without it, the call
+        raises LivesElsewhere if another shard owns some of the keys, and NotAllowed if the token
+        may write only some. If `since` is before the start of the history, it raises the problem
+        "past-not-kept" after the last change."""
+        return iterate(self._calls.log(prefix, since=since, until=until, by=by, limit=limit,
+                                       values=values, as_=as_, on_partial=on_partial,
+                                       timeout=timeout))
 
     def watch(self, prefix: str = "", *, as_: Format | None = None, existing: bool = True,
               timeout: float | None = None) -> Generator[Change, None, None]:

@@ -106,11 +106,11 @@ def ttl_parameter(ttl: Ttl | None) -> int | str | None:
     return math.ceil(seconds("ttl", ttl))
 
 
-def at_parameter(at: When | None) -> int | str | None:
+def at_parameter(at: When | None, name: str = "at") -> int | str | None:
     if not isinstance(at, datetime):
-        return at if at is None or isinstance(at, str) else integer("at", at, 0)
+        return at if at is None or isinstance(at, str) else integer(name, at, 0)
     if at.utcoffset() is None:
-        raise ValueError("at must have a time zone")
+        raise ValueError(f"{name} must have a time zone")
     return at.astimezone(timezone.utc).isoformat(timespec="milliseconds")
 
 

@@ -9,7 +9,7 @@ Counters = Literal["text", "json"]
 Format = Literal["text", "json", "bytes"]
 Meta = Mapping[str, str]
 Ttl = Union[float, timedelta, str]  # seconds, or a text such as "15m" or "none"
-When = Union[int, datetime, str]  # a revision, a time, or a text such as "2h"
+When = Union[int, datetime, str]  # a revision, a time, or a text such as "2h" or "42~"
 
 
 @dataclass(frozen=True)
@@ -39,6 +39,24 @@ class Version:
     seq: int
     time: datetime
     by: str | None = field(default=None, compare=False, kw_only=True)
+
+
+@dataclass(frozen=True, kw_only=True)
+class LogEntry(Version):
+    """A change in the log of a prefix. Only a "set" has a `size`, and on request a `value`."""
+    key: str
+    size: int | None = None
+    value: Any = None
+
+
+@dataclass(frozen=True)
+class Gap:
+    """Why a log is partial: "retention", "excepted", "restored", "moved", "elsewhere",
+    "permission", or a future reason. With a `prefix`, only keys with it are affected. With `since`,
+    only changes up to that time are."""
+    reason: str
+    prefix: str | None = None
+    since: datetime | None = None
 
 
 @dataclass(frozen=True)

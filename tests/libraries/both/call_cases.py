@@ -215,13 +215,15 @@ def list_takes_a_range_a_direction_and_a_limit(t: Trial) -> None:
 
 
 @on(NODE)
-def list_and_history_read_all_pages(t: Trial) -> None:
+def list_history_and_log_read_all_pages(t: Trial) -> None:
     keys = [f"{t.prefix}{number:04}" for number in range(1010)]
     lines = [json.dumps({"cmd": "Set", "key": key, "value": ""}) + "\n"
              for key in keys + [t.key] * 1010]
     t.ask("POST", "/changes", "".join(lines)).expect(200)
     same(column(t.kv.list(t.prefix, limit=1005), "key"), keys[:1005])
     same(len(set(column(t.kv.history(t.key), "seq"))), 1010)
+    same(column(t.kv.log(t.prefix), "key"), [t.key] * 1010 + keys[::-1])
+    same(len(list(t.kv.log(t.prefix, limit=1005))), 1005)
 
 
 @on(PLAIN)
@@ -266,6 +268,44 @@ def history_names_the_writers(t: Trial) -> None:
     t.ask("PUT", "/keys/" + t.key, "2").expect(201)
     t.connect(token=PREFIX_TOKEN).delete(t.key)
     same(column(t.kv.history(t.key), "by"), ["program-prefix", "admin", None, "program"])
+
+
+@everywhere
+def log_tells_who_changed_what(t: Trial) -> None:
+    first = t.kv.set(t.key, {"draft": 1})
+    t.connect(token=PREFIX_TOKEN).set(t.other, b"\xff")
+    t.kv.delete(t.key)
+    deleted, binary, draft = t.kv.log(t.prefix, values=True)
+    has(deleted, event="delete", key=t.key, by="program", size=None, value=None)
+    has(binary, event="set", key=t.other, by="program-prefix", size=1, value=b"\xff")
+    has(draft, seq=first, value={"draft": 1})
+    same(column(t.kv.log(t.prefix, by="program"), "value"), [None, None])
+    same(column(t.kv.log(t.prefix, since=first, until=f"{deleted['seq']}~"), "key"), [t.other])
+    same(list(t.kv.log(t.prefix, until=draft["time"] - datetime.timedelta(milliseconds=1))), [])
+
+
+@on(PLAIN)
+def a_partial_log_is_refused_or_reported(t: Trial) -> None:
+    def serving(*gaps: dict):
+        change = {"key": t.key, "seq": 1, "cmd": "Rm", "modified": "2027-01-02T00:00:00.000Z"}
+        pages = ({"partial": gaps, "changes": changes, "next": cursor}
+                 for changes, cursor in (([], "1"), ([change], None)))
+        return t.connect(t.gateway(*(reply(200, json.dumps(page), content_type="application/json")
+                                     for page in pages)))
+
+    old = {"reason": "excepted", "prefix": "busy/", "since": "2027-01-01T00:00:00.000Z"}
+    same(column(serving(old).log(""), "key"), [t.key])
+    changes = serving(old).log("", since="1d")
+    has(changes.next(), key=t.key)
+    with raises("AryavarthError", problem="past-not-kept"):
+        changes.next()
+    for reason, kind in ("elsewhere", "LivesElsewhere"), ("permission", "NotAllowed"), (
+            "novel", "AryavarthError"):
+        with raises(kind):
+            serving({"reason": reason}).log("").next()
+    same(serving(old, {"reason": "elsewhere"}).gaps("", since="1d"), [
+        old | {"since": datetime.datetime(2027, 1, 1, tzinfo=datetime.timezone.utc)},
+        {"reason": "elsewhere", "prefix": None, "since": None}])
 
 
 @on(NODE)

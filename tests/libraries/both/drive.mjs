@@ -67,6 +67,13 @@ async function call({id, target, name, args, options: given}, send) {
     case 'update':
       return object.update(...args, async old => await callBack(orDefault(old)) ?? undefined,
         options)
+    case 'log': return keep(object.log(...args, options))
+    case 'gaps': {
+      const gaps = []
+      const changes = object.log(...args, {...options, onPartial: gap => gaps.push(gap)})
+      while (!(await changes.next()).done);
+      return gaps
+    }
     case 'list': case 'history': case 'watch':
       return keep(object[name](...args, options)[Symbol.asyncIterator]())
     case 'take': {

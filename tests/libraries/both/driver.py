@@ -79,7 +79,7 @@ class Call:
                 return f"{self.target} {self.target!r} {vars(self.target)}"
             case "transaction":
                 return self.target.transaction(list(map(to_change, *self.args)), **self.options)
-            case "list" | "history" | "watch":
+            case "list" | "history" | "log" | "watch":
                 return self.keep(self.invoke())
             case "held" | "fencing_token":
                 return getattr(self.target, self.name)
@@ -94,6 +94,10 @@ class Call:
         match self.name:
             case "take":
                 return list(itertools.islice(self.target, *self.args))
+            case "gaps":
+                gaps: list = []
+                list(self.target.log(*self.args, on_partial=gaps.append, **self.options))
+                return gaps
             case "update":
                 return self.invoke(call_back)
             case "set_stream":
@@ -124,6 +128,11 @@ class Call:
                 while len(items) != self.args[0] and (item := await anext(self.target, None)):
                     items.append(item)
                 return items
+            case "gaps":
+                gaps: list = []
+                async for _ in self.target.log(*self.args, on_partial=gaps.append, **self.options):
+                    pass
+                return gaps
             case "update":
                 return await self.invoke(call_back)
             case "set_stream":

@@ -113,7 +113,7 @@ class Remote:
         self.iterators: list[Remote] = []
 
     def __getattr__(self, name: str) -> Callable[..., Any]:
-        is_iterator = name in ("list", "history", "watch")
+        is_iterator = name in ("list", "history", "log", "watch")
         return functools.partial(self.iterate if is_iterator else self.call, name)
 
     def __iter__(self) -> Iterator[dict[str, Any]]:
