@@ -3,7 +3,7 @@
 //
 // The page copies a value before it deletes the key, because the server may keep no history. Only a
 // value that is too large for a list comes back from the history.
-/// <reference path="page.d.ts" />
+/// <reference path="../page.d.ts" />
 /* global Refusal, bytesOf, consistency, inform, nameOfListed, parseWayBack, pathOf, pause, read,
    refusalOf, serverNow, store, unreachable */
 /* exported keepForUndo, deleteUnchanged, restoreKept, isLockRow, isLargeRow, throwIfStopped */

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Draws a diff. Unchanged lines that are far from a change are folded, and a button unfolds them.
-/// <reference path="page.d.ts" />
+/// <reference path="../page.d.ts" />
 /* global TURNING, button, countText, make, showCodes */
 /* exported diffElement */
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Selects keys of the list, by mouse and keyboard. Only keys of the shown page can be selected, and
 // no folders, so that a delete reaches only what the user has seen.
-/// <reference path="page.d.ts" />
+/// <reference path="../page.d.ts" />
 /* global attempt, deleteRows, make, may, part, show */
 /* exported checkboxOfRow, offerRows */
 

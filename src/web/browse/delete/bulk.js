@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Deletes several keys, undoes that, and reports on both below the list. Each key has its own
 // requests, so the keys may have different shards, and one that fails does not stop the others.
-/// <reference path="page.d.ts" />
+/// <reference path="../page.d.ts" />
 /* global Refusal, button, confirmThat, countText, deleteUnchanged, isLargeRow, isLockRow,
    keepForUndo, make, part, refreshSoon, restoreKept, show, throwIfStopped */
 /* exported confirmDeletion, deleteRows */
