@@ -20,6 +20,7 @@ interface Place {
   prefix: string
   page: string
   key: string
+  past: string | null
   contains: string
   delimiter: string
   values: boolean

@@ -24,15 +24,19 @@ async function checkOwner(prefix) {
   if (own.store !== owner.store) throw new Refusal(409, 'Another shard owns these keys.', remedy)
 }
 
-// What makes the keys below PREFIX as they were at WHEN: for each key the lines that do it. A long
-// value has several. `warning` names the prefixes that the plan leaves out, if any.
-async function readWayBack(prefix, when) {
-  await checkOwner(prefix)
-  const reply = await ask(`changes?undo=${when}&prefix=${prefix}&${consistency()}`)
+// Names the prefixes that REPLY, a plan or a diff, leaves out. Empty if there are none.
+function exceptedWarning(reply) {
   const excepted = reply.headers.get('Aryavarth-History-Except')?.split(',')
   const names = excepted?.map(name => show(name)).join(', ')
-  const warning = names ? `Left out, because their history was not kept: keys in ${names}.` : ''
-  return {found: await parseWayBack(reply), warning}
+  return names ? `Left out, because their history was not kept: keys in ${names}.` : ''
+}
+
+// What makes the keys below PREFIX as they were at WHEN: for each key the lines that do it. A long
+// value has several. `warning` names the prefixes that the plan leaves out, if any.
+async function readWayBack(prefix, when, signal) {
+  await checkOwner(prefix)
+  const reply = await ask(`changes?undo=${when}&prefix=${prefix}&${consistency()}`, {signal})
+  return {found: await parseWayBack(reply), warning: exceptedWarning(reply)}
 }
 
 async function parseWayBack(reply) {
@@ -116,23 +120,33 @@ function choiceOf(found) {
     const checked = new Set(rows.filter(({box}) => box.checked).flatMap(row => row.found))
     return found.filter(key => checked.has(key))
   }
-  const back = button('Restore', () => sendBack(chosen()), {className: 'main'})
+  const restore = async () => {
+    back.disabled = true // A second click would report the first one's writes as conflicts.
+    await sendBack(chosen()).finally(() => (back.disabled = false))
+    if (document.activeElement === document.body) (back.isConnected ? back : part('title')).focus()
+  }
+  const back = button('Restore', restore, {className: 'main'})
   const labels = [all, ...rows].map(({label}) => label)
   return [make('p', {className: 'buttons'}, back), make('div', {className: 'choice'}, ...labels)]
 }
 
-async function contentOfFolder(asked) {
-  const times = timesOf(asked)
-  if (!asked.past) return [times, note('Choose a point in time to see what has changed since.')]
+async function contentOfPlan(prefix, when, signal) {
+  const {found, warning} = await readWayBack(prefix, when, signal)
+  const head = warning ? [make('p', {className: 'bad'}, warning)] : []
+  if (found.length > 0) return [...head, ...choiceOf(found)]
+  const keys = warning ? 'All other keys' : 'All keys'
+  return [...head, note(`${keys} match that point in time. Try another one.`)]
+}
+
+async function contentOfFolder({prefix, past}) {
+  if (!past) return openFolderLog(prefix)
+  const log = make('a', {href: linkTo({prefix, past: ''})}, 'Show who changed what')
+  const head = [make('p', {}, log), timesOf({prefix, past})]
   try {
-    const {found, warning} = await readWayBack(asked.prefix, asked.past)
-    const head = warning ? [times, make('p', {className: 'bad'}, warning)] : [times]
-    if (found.length > 0) return [...head, ...choiceOf(found)]
-    const keys = warning ? 'All other keys' : 'All keys'
-    return [...head, note(`${keys} match that point in time. Try another one.`)]
+    return [...head, ...(await contentOfPlan(prefix, past))]
   } catch (error) {
     if (!error.status || error instanceof Outage) throw error
-    return [times, make('p', {className: 'bad'}, error.message), note(error.remedy)]
+    return [...head, make('p', {className: 'bad'}, error.message), note(error.remedy)]
   }
 }
 

@@ -184,6 +184,7 @@ async function remove(entry) {
 }
 
 function showValue(title, ...content) {
+  leaveFolderLog()
   part('title').textContent = title
   part('title').hidden = !title
   part('back').href = linkToKey('')

@@ -84,7 +84,7 @@ async function listVersions(name, now, next) {
 async function renderPast() {
   const {key, prefix, past} = place
   const state = `past ${prefix} ${past}`
-  if (shown?.key === key && shown.state === state) return
+  if (shown?.key === key && shown.state === state) return resumeFolderLog()
   const folder = prefix ? `History of keys under ${show(prefix)}` : 'History of all keys'
   const title = key ? `History of ${show(key)}` : folder
   showValue(title, note('Loading...'))

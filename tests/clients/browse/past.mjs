@@ -156,6 +156,7 @@ await check('a time can be chosen on a phone, in the dark', async () => {
   const options = {colorScheme: 'dark', viewport: {width: 390, height: 800}}
   const page = await browse('#prefix=phone/', {...options, mayFail: /status of 400/})
   await link(page, 'Folder history').press('Enter')
+  await page.getByText('Go back to a time').press('Enter')
   await link(page, 'Yesterday').press('Enter')
   await row(page, 'phone/new').getByText('will be deleted').waitFor()
   await expectAccessible(page)
@@ -169,6 +170,8 @@ await check('a time can be chosen on a phone, in the dark', async () => {
   await page.getByLabel('or at').fill('2999-02-03T04:05:06')
   await button(page, 'Show').click()
   await page.locator('#view .bad').waitFor()
+  await link(page, 'Show who changed what').click()
+  await page.locator('.log summary', {hasText: 'phone/new'}).waitFor()
   await page.context().close()
 })
 

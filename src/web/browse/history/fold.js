@@ -35,14 +35,17 @@ function nodesOfRun(run, index, runs) {
   return [textOfDiff(run.slice(0, start)), fold, textOfDiff(run.slice(end))]
 }
 
-/** @param {string[]} lines each begins with its sign: `-`, `+` or a space */
-function diffElement(lines) {
+/**
+ * @param {string[]} lines each begins with its sign: `-`, `+` or a space
+ * @param {string} [label] for screen readers
+ */
+function diffElement(lines, label = 'Differences') {
   /** @type {string[][]} */
   const runs = []
   lines.forEach((line, index) => {
     if (line[0] === lines[index - 1]?.[0]) runs[runs.length - 1].push(line)
     else runs.push([line])
   })
-  const properties = {tabIndex: 0, role: 'region', 'aria-label': 'Differences'}
+  const properties = {tabIndex: 0, role: 'region', 'aria-label': label}
   return make('pre', properties, ...runs.flatMap(nodesOfRun))
 }
