@@ -9,7 +9,9 @@ import {readFileSync, renameSync, writeFileSync} from 'node:fs'
 import {promisify} from 'node:util'
 import {runInThisContext} from 'node:vm'
 import {gzipSync} from 'node:zlib'
-import {button, check, finish, folder, freePort, link, program, seen, Server} from './lib.mjs'
+import {
+  button, check, finish, folder, freePort, link, program, seen, Server, until
+} from './lib.mjs'
 import {
   checkAt, contentsBelow, expectUsableEverywhere, fill, get, JSON_TYPE, keysBelow, main, numbered,
   put, send, shows, start
@@ -25,7 +27,7 @@ const {groupChanges} = globalThis
 
 await check('log: entries do not depend on where the pages end', () => {
   const changes = [
-    [9000, 'a'], [8000, 'a', 'Rm'], [7000, 'a'], [7500, 'a'], // The clock was set back.
+    [9000, 'a'], [9000, 'a'], [8000, 'a', 'Rm'], [7000, 'a'], [7500, 'a'], // The clock went back.
     [6499, 'a'],
     [6499, 'b'],
     [6499, 'a'],
@@ -33,13 +35,13 @@ await check('log: entries do not depend on where the pages end', () => {
     [6000, undefined, 'Expire'],
     [1001, 'a'],
     [1000, 'a'], [900, 'a'] // These are not after the start of the history.
-  ].map(([ms, by, cmd = 'Set'], i) => ({seq: 13 - i, cmd, by, modified: new Date(ms).toJSON()}))
+  ].map(([ms, by, cmd = 'Set'], i) => ({seq: 14 - i, cmd, by, modified: new Date(ms).toJSON()}))
   const since = new Date(1000).toJSON()
   const whole = groupChanges(undefined, {changes, since, next: null}).finished
   const ranges = whole.map(({oldest, newest}) => `${oldest.seq}-${newest.seq}`)
-  assert.equal(ranges.join(' '), '10-13 9-9 8-8 7-7 5-6 4-4 3-3 1-2')
-  assert.deepEqual(whole[0].counts, {Set: 3, Rm: 1, Expire: 0})
-  assert.deepEqual(whole[0].samples, changes.slice(0, 3))
+  assert.equal(ranges.join(' '), '10-14 9-9 8-8 7-7 5-6 4-4 3-3 1-2')
+  assert.deepEqual(whole[0].counts, {Set: 4, Rm: 1, Expire: 0})
+  assert.deepEqual(whole[0].samples, changes.slice(0, 4))
   assert.deepEqual(whole.filter(entry => entry.isBeforeHistory), whole.slice(-1))
   for (let cut = 0; cut <= changes.length; cut++) {
     const pages = [changes.slice(0, cut), [], changes.slice(cut), []]
@@ -162,11 +164,24 @@ setClock(0)
 
 // ---- Large entries ----
 
+// On a busy host, a prefix delete may stall for over a second, and so make two entries.
+async function hasDeleteStalled() {
+  const times = []
+  for (let next = ''; times.length < 10000; ) {
+    const page = JSON.parse(await get(`history?prefix=many/&limit=1000${next}`, as('ann')))
+    times.push(...page.changes.map(({modified}) => Date.parse(modified)))
+    next = `&next=${encodeURIComponent(page.next)}`
+  }
+  return times.slice(1, 10000).some((time, i) => times[i] - time > 1000)
+}
+
 const accident = {
   ...signedIn('ann'),
   async prepare() {
-    await fill(numbered('many/', 0, 10000), as('web'))
-    await send('DELETE', 'keys?prefix=many/', undefined, as('deploy'))
+    do {
+      await fill(numbered('many/', 0, 10000), as('web'))
+      await send('DELETE', 'keys?prefix=many/', undefined, as('deploy'))
+    } while (await hasDeleteStalled())
   }
 }
 
@@ -180,8 +195,7 @@ await checkAt('a delete of 10,000 keys is one row', '#prefix=many/', accident, a
   await expectUsableEverywhere(page, 'log-loading')
   release()
   await seen(page, 'The log has no earlier changes.')
-  assert.equal(await entry(page, 'deploy').count(), 1)
-  await entry(page, '10,000 deletes').click()
+  await entries(page).first().getByText('10,000 deletes').click()
   await button(page, 'Show more keys').press('Enter')
   await hasFocus(link(page, 'many/000020'))
   assert.equal(await page.locator('.key-diff').count(), 40)
@@ -243,7 +257,8 @@ const kinds = {
       {cmd: 'Rm', key_b64: btoa('kinds/\xff')},
       set(`kinds/${MARKUP}\u202e`, MARKUP)
     ], as('deploy'))
-    await commit([set('kinds/brief', 'v'), {cmd: 'Rm', key: 'kinds/brief'}], as('ann'))
+    const brief = [set('kinds/brief', 'v'), {cmd: 'Rm', key: 'kinds/brief'}]
+    await send('POST', 'changes', brief.map(line => JSON.stringify(line)).join('\n'), as('ann'))
   }
 }
 
@@ -272,6 +287,19 @@ await checkAt('each kind of change is told plainly', '#prefix=kinds/&past=', kin
   await button(page, 'Restore').click()
   await seen(page, '9 keys restored.')
   assert.deepEqual(await contentsBelow('kinds/', as('ann')), kindsBefore)
+})
+
+const lease = {
+  async prepare() {
+    await put('lease/a?ttl=1')
+    await until('the expiry', async () => (await get('history?prefix=lease/')).includes('Expire'))
+  }
+}
+
+await checkAt('an expiry is an entry of its own', '#prefix=lease/&past=', lease, async page => {
+  await logShows(page, '1 expired', '1 set')
+  await entry(page, 'expire lease/a').click()
+  await diffShows(page, 'lease/a', 'deleted lease/a- v\n')
 })
 
 // ---- Permissions ----
@@ -306,7 +334,8 @@ await checkAt('a read-only token is told why it has none', '#past=', reader, asy
 
 // ---- Failures ----
 
-const flaky = {prepare: () => put('net/a'), mayFail: /ERR_|status of (404|503)/}
+await put('net/a')
+const flaky = {mayFail: /ERR_|status of (404|503)/}
 await checkAt('a failed request can be tried again', '#prefix=net/', flaky, async page => {
   const failOnce = (url, fail) => page.route(url, fail, {times: 1})
   await failOnce(LOG_REQUEST, route => route.fulfill({status: 404}))

@@ -5,7 +5,7 @@
 /* exported groupChanges, changesInEntry */
 
 const ENTRY_GAP_MS = 1000
-const ENTRY_SAMPLES = 3
+const ENTRY_SAMPLES = 4
 
 /**
  * An expiry is the server's change, also in a store without tokens.

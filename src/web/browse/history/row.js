@@ -38,11 +38,13 @@ function summaryOfEntry(entry, isComplete) {
   const range =
     oldest === newest ? `revision ${oldest.seq}` : `revisions ${oldest.seq}-${newest.seq}`
   const revisions = make('span', {className: 'revisions faint'}, range)
-  const rest = changesInEntry(entry) - samples.length
+  // The line that counts the other changes takes the place of a sample.
+  const listed = changesInEntry(entry) > samples.length ? samples.slice(0, -1) : samples
+  const rest = changesInEntry(entry) - listed.length
   const more = make('span', {className: 'change faint'}, `and ${countText(rest, 'more change')}`)
   return [
     make('span', {className: 'headline'}, time, ' ', ...writer, counts, ' ', revisions),
-    ...samples.map(lineOfChange),
+    ...listed.map(lineOfChange),
     ...(rest > 0 ? [more] : [])
   ]
 }
@@ -138,6 +140,7 @@ function elementOfEntry(prefix, entry, signal) {
     stopper.abort()
     stopper = new AbortController()
     if (!row.hasAttribute('open')) return body.replaceChildren()
+    summary.scrollIntoView({block: 'nearest'}) // A long row above it may have just closed.
     if (!entry.isBeforeHistory)
       return fillEntry(body, prefix, entry, AbortSignal.any([signal, stopper.signal]))
     const reason = 'This entry is older than the start of the history. '
