@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // A folder as it was, the way back to that, and the way back after it was deleted.
 
-const ROWS_MAX = 500 // one more row stands for all other keys
+const ROWS_MAX = 500 // two more rows stand for all other keys
 const TOO_LARGE = 'If the folder is large, use the command aryavarth undo.'
 
 // The number of keys below PREFIX. No past covers several stores, so this fails if they live in
@@ -112,7 +112,12 @@ function choiceOf(found) {
   const sorted = [...found].sort((a, b) => byBytes(a.name, b.name))
   const others = sorted.slice(ROWS_MAX)
   const rows = sorted.slice(0, ROWS_MAX).map(rowOfKey)
-  if (others.length > 0) rows.push(rowOf(others, 'All others', countText(others.length, 'key')))
+  // New keys have their own row, because a row with one of them is not checked.
+  for (const [name, isSet] of [['Other old keys', true], ['Other new keys', false]]) {
+    const keys = others.filter(key => key.isSet === isSet)
+    const text = countText(keys.length, 'key') + (isSet ? '' : ', will be deleted')
+    if (keys.length > 0) rows.push(rowOf(keys, name, text))
+  }
   const all = rowOf(found, 'All', countText(found.length, 'key'))
   all.box.onchange = () => rows.forEach(({box}) => (box.checked = all.box.checked))
   // In the order of the plan, whose deletes make room for the restored keys.

@@ -182,6 +182,7 @@ const accident = {
       await fill(numbered('many/', 0, 10000), as('web'))
       await send('DELETE', 'keys?prefix=many/', undefined, as('deploy'))
     } while (await hasDeleteStalled())
+    await put('many/new', 'v', as('web'))
   }
 }
 
@@ -191,21 +192,22 @@ await checkAt('a delete of 10,000 keys is one row', '#prefix=many/', accident, a
   await page.route(/\/history\?.*next=/, route => isReleased.then(() => route.continue()))
   await link(page, 'Folder history').click()
   await page.locator('.unfinished').getByText(/^at least \d+ deletes$/).waitFor()
-  assert.equal(await entries(page).count(), 0)
+  await logShows(page, 'web 1 set')
   await expectUsableEverywhere(page, 'log-loading')
   release()
   await seen(page, 'The log has no earlier changes.')
-  await entries(page).first().getByText('10,000 deletes').click()
+  await entries(page).nth(1).getByText('10,000 deletes').click()
   await button(page, 'Show more keys').press('Enter')
   await hasFocus(link(page, 'many/000020'))
   assert.equal(await page.locator('.key-diff').count(), 40)
   await expectUsableEverywhere(page, 'log-large')
   await goBack(page).click()
-  await planned(page, 'All others').getByText('9,500 keys').waitFor()
+  await planned(page, 'Other old keys').getByText('9,500 keys').waitFor()
+  await planned(page, 'Other new keys').getByText('1 key').waitFor()
   assert((await page.locator('#view *').count()) < 3000)
   await button(page, 'Restore').click()
   await seen(page, '10,000 keys restored.')
-  assert.equal(JSON.parse(await get('keys?count&prefix=many/', as('ann'))).count, 10000)
+  assert.equal(JSON.parse(await get('keys?count&prefix=many/', as('ann'))).count, 10001)
 })
 
 await checkAt('an entry without an end is read in steps, and not opened', '', {}, async page => {
