@@ -230,8 +230,8 @@ static enum ary_status find_time(struct ary_history *history, uint64_t time_ms,
 
 /* Completes AT, a revision whose change may have been omitted from the archive. BEFORE is the seq
  * of the last known change before AT. A record names only the end of its batch, so it may be
- * unknown whether AT includes the next batch: FORGOTTEN. */
-static enum ary_status resolve_omitted(struct ary_history *history, uint64_t before,
+ * unknown whether AT includes the next batch: FORGOTTEN. With IS_BEFORE, AT includes none of it. */
+static enum ary_status resolve_omitted(struct ary_history *history, uint64_t before, bool is_before,
 				       struct ary_history_point *at, struct ary_error *err)
 {
 	const struct ary_archive *archive = &history->files->archive;
@@ -244,11 +244,16 @@ static enum ary_status resolve_omitted(struct ary_history *history, uint64_t bef
 	if (next.batch == 0 || next.batch - at->seq >= ARY_BATCH_WRITES_MAX ||
 	    next.seq - 1 > archive->horizons.summary.batch_seq || at->seq == archive->since)
 		return ARY_OK;
+	before = ary_max_u64(before, archive->since);
+	if (is_before) {
+		at->seq = ary_min_u64(at->seq, before);
+		return ARY_OK;
+	}
 	history->since = (struct ary_history_point){.seq = next.seq, .time_ms = next.time_ms};
 	return ary_fail(err, ARY_FORGOTTEN,
 			"revision %" PRIu64 " was not kept, and may be part of a transaction; "
 			"ask for %" PRIu64 " (before it) or %" PRIu64 " (after it)",
-			at->seq, ary_max_u64(before, archive->since), next.batch);
+			at->seq, before, next.batch);
 }
 
 enum ary_status ary_history_revision(struct ary_history *history,
@@ -298,7 +303,7 @@ enum ary_status ary_history_resolve(struct ary_history *history,
 				       .is_revision = true};
 	if (status == ARY_OK && ary_max_u64(change.seq, change.batch) < at.seq &&
 	    change.seq < ary_horizons_latest(&files->archive.horizons).seq)
-		status = resolve_omitted(history, change.seq, &at, err);
+		status = resolve_omitted(history, change.seq, when->is_before, &at, err);
 	if (status == ARY_OK)
 		*out = at;
 	return status;

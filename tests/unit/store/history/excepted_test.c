@@ -271,6 +271,27 @@ TEST_WITH(read_at_a_revision_omitted_from_history_is_refused_if_the_value_is_amb
 	assert_string_equal(get(test, "ttl", revision(seq)), GONE);
 }
 
+TEST_WITH(read_before_a_transaction_works_if_its_first_change_was_omitted, setup,
+	  store_test_teardown)
+{
+	struct store_test *test = *state;
+	struct ary_write second = {.op = ARY_WRITE_SET,
+				   .key = ary_bytes_of("quiet"),
+				   .value = ary_bytes_of("new")};
+	struct ary_write first = {.op = ARY_WRITE_SET,
+				  .key = ary_bytes_of("busy/k"),
+				  .is_batch = true,
+				  .batch_next = &second};
+
+	store_test_set(test, "quiet", "old");
+	assert_int_equal(ary_store_write(test->store, &first), ARY_OK);
+	overwrite_busy(test);
+	struct ary_point_in_time before = revision(second.seq);
+	before.is_before = true;
+	assert_string_equal(get(test, "quiet", before), "old");
+	assert_string_equal(get(test, "busy/k", before), GONE);
+}
+
 TEST_WITH(read_at_a_time_before_a_restore_into_a_no_history_prefix_is_refused, setup,
 	  store_test_teardown)
 {
