@@ -94,6 +94,11 @@ class Reply(Exchange):
             return f"{self.status} {self.json()['type'].rpartition('/')[2]}"
         return str(self.status)
 
+    def check(self) -> "Reply":
+        findings = DESCRIPTION.check(self)
+        assert not findings, f"{self}: {findings}"
+        return self
+
     def expect(self, *outcomes):
         """Each of OUTCOMES is a status, or a text as outcome() returns it."""
         assert self.status in outcomes or self.outcome() in outcomes, f"{self}, not {outcomes}"
@@ -305,9 +310,7 @@ class Node:
         """Returns the reply, which the API description must allow."""
         reply = Reply(self.url, request.method, request.target, request.fields, status, fields,
                       body)
-        findings = self.site.is_checked and DESCRIPTION.check(reply)
-        assert not findings, f"{reply}: {findings}"
-        return reply
+        return reply.check() if self.site.is_checked else reply
 
     def revision(self):
         return self.ask("GET", "/changes?after=now").expect(200).lines()[-1]["seq"]

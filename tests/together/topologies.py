@@ -24,16 +24,16 @@ def one_node(site):
     return [Topology("one node", node, node)]
 
 
-def cluster(site):
+def cluster(site, *options):
     """The leader begins alone, so it is known who leads."""
     addresses = [next_address() for _ in range(3)]
     leader, follower, replica = (
         site.node(name, "--peers", ",".join(addresses[:i + 1]), "--peer-address", addresses[i],
-                  *ELECTION) for i, name in enumerate(("leader", "follower", "replica")))
+                  *ELECTION, *options) for i, name in enumerate(("leader", "follower", "replica")))
     fill(leader.serve().wait_until_ready())
-    for node, address, options in (follower, addresses[1], ()), (replica, addresses[2], ["--copy"]):
+    for node, address, flags in (follower, addresses[1], ()), (replica, addresses[2], ["--copy"]):
         node.start().wait_for_event("listening")
-        site.run("cluster", "add", address, *options, "--server", leader.admin_url)
+        site.run("cluster", "add", address, *flags, "--server", leader.admin_url)
         node.wait_until_ready()
     return [Topology("follower", follower, follower), Topology("read replica", replica, replica)]
 
