@@ -6,6 +6,7 @@ import sys
 import unittest
 
 import shards_commands
+import shards_history
 import shards_requests
 from nodes import Site
 from sharded import Sharded
@@ -16,7 +17,7 @@ def main(program, wanted=""):
     loader.testNamePatterns = [f"*{wanted}*"]
     with Site(program) as Sharded.site:
         result = unittest.TextTestRunner().run(unittest.TestSuite(
-            map(loader.loadTestsFromModule, (shards_requests, shards_commands))))
+            map(loader.loadTestsFromModule, (shards_requests, shards_commands, shards_history))))
         assert result.wasSuccessful() and result.testsRun > 0, "see above"
 
 

@@ -12,15 +12,16 @@ import changes_test
 import keys_test
 import limits_test
 import locks_test
+import log_test
 import multiget_test
 import topologies
 import updates_test
 from case import USER, USER_LINE, Case
 from nodes import DESCRIPTION, ONE_IN, Site
 
-KINDS = (changes_test.Beginning, keys_test.Keys, changes_test.Changes, locks_test.Locks,
-         updates_test.Updates, updates_test.Limits, multiget_test.Multiget, multiget_test.Limits,
-         limits_test.Limits)
+KINDS = (changes_test.Beginning, log_test.Log, log_test.Edges, keys_test.Keys, changes_test.Changes,
+         locks_test.Locks, updates_test.Updates, updates_test.Limits, multiget_test.Multiget,
+         multiget_test.Limits, limits_test.Limits)
 # What the suite need not send, because it is about one node or about the topology itself.
 NOT_ABOUT_KEYS = {
     "/", "/aryavarth.js", "/browse", "/cluster", "/compact", "/docs", "/healthz", "/livez",
@@ -68,7 +69,8 @@ def cases(all_topologies, wanted):
 
 def main(program, build, wanted=""):
     with Site(program) as site:
-        site.set_tokens(USER_LINE * site.has_jwts + limits_test.token_lines(site.has_jwts))
+        site.set_tokens(USER_LINE * site.has_jwts + limits_test.token_lines(site.has_jwts)
+                        + log_test.READER_LINE)
         all_topologies = topologies.start_all(site, build == "clusters")
         result = unittest.TextTestRunner().run(unittest.TestSuite(cases(all_topologies, wanted)))
         assert result.wasSuccessful() and result.testsRun > 0, "see above"
