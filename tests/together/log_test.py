@@ -29,7 +29,7 @@ MISTAKES = {
     "/changes?diff=0s&limit=0": "limit must be",
     "/changes?diff=0s&limit=1&next=1": "next must be what the previous page gave",
     "/changes?diff=0s&undo=0s": "undo",
-    "/changes?diff=0s&follow": "follow",
+    "/changes?diff=0s&follow": "accepts diff, until",
     "/changes?diff=0s&deleted": "deleted needs undo",
     "/changes?undo=0s&until=0s": "until and include need diff",
     "/changes?include=value": "until and include need diff",
@@ -103,6 +103,12 @@ class Edges(LogCase):
         for self.token, prefix in (READER, self.prefix), (GETTER, self.prefix), (LIMITED, "other/"):
             for target in "/history?", "/changes?diff=0s&", "/changes?undo=0s&deleted&":
                 self.ask("GET", f"{target}prefix={prefix}").expect("403 not-allowed")
+
+    def test_a_range_may_end_inside_the_transaction_that_it_begins_with(self) -> None:
+        seqs = self.post_changes(json.dumps([{"cmd": "Set", "key": self.prefix + name, "value": ""}
+                                             for name in "123"])).expect(200).json()["seqs"]
+        page = self.log(f"since={seqs[2]}~&until={seqs[1]}")
+        self.assertEqual([change["seq"] for change in page["changes"]], [seqs[1], seqs[0]])
 
     def test_a_page_ends_at_its_limit(self) -> None:
         self.post_changes(json.dumps([{"cmd": "Set", "key": f"{self.prefix}{i}", "value": ""}

@@ -142,10 +142,19 @@ static enum ary_step read_bound(struct ary_api *api, struct ary_call *call, cons
 			     : ARY_STEP_GO_ON;
 }
 
-static enum ary_step read_range(struct ary_api *api, struct ary_call *call, struct log *log)
+/* Whether the parameters alone show that `until` comes before `since`. They do not for `42~`,
+ * which may mean a revision that is a whole batch earlier. */
+static bool is_reversed(const struct log *log)
 {
 	const struct ary_point_in_time *since = &log->since.when;
 	const struct ary_point_in_time *until = &log->until.when;
+
+	return log->since.is_given && log->until.is_given && since->is_seq == until->is_seq &&
+	       !since->is_before && until->number < since->number;
+}
+
+static enum ary_step read_range(struct ary_api *api, struct ary_call *call, struct log *log)
+{
 	struct ary_buf storage = {0};
 	struct ary_bytes next = {NULL, 0};
 	enum ary_step step = read_bound(api, call, "since", &log->since);
@@ -158,8 +167,7 @@ static enum ary_step read_range(struct ary_api *api, struct ary_call *call, stru
 	if (step == ARY_STEP_GO_ON && log->has_range && !parse_next(next, &log->page.range))
 		step = ary_problem_respond(call, ARY_PROBLEM_INVALID_PARAMETER,
 					   "next must be what the previous page gave as its next");
-	if (step == ARY_STEP_GO_ON && !log->has_range && log->since.is_given &&
-	    log->until.is_given && since->is_seq == until->is_seq && until->number < since->number)
+	if (step == ARY_STEP_GO_ON && !log->has_range && is_reversed(log))
 		step = ary_problem_respond(call, ARY_PROBLEM_INVALID_PARAMETER,
 					   "until comes before since");
 	ary_buf_release(&storage);
