@@ -2,6 +2,7 @@
 #include "store/history/changed_keys.h"
 
 #include "store/core/expiry.h"
+#include "store/core/state.h"
 #include "store/store.h"
 
 static void empty(struct ary_changed_keys *keys)
@@ -221,16 +222,45 @@ static enum ary_status scan_expired(struct expired *expired, struct ary_history_
 		    : ary_fail(expired->err, ARY_NO_MEMORY, "no memory for a key");
 }
 
+static enum ary_status visit_later(void *context, const struct ary_history_line *line,
+				   struct ary_error *err)
+{
+	struct expired *expired = context;
+	(void)err;
+	if (line->record->op == ARY_OP_EXPIRE)
+		(void)visit_expired(expired, line->record->key, line->record->prev);
+	return expired->status;
+}
+
+/* Adds the keys whose Expire record was written after FILES were opened. */
+static enum ary_status add_expired_later(struct expired *expired, struct ary_history_files *files)
+{
+	struct ary_history_files *later;
+	enum ary_status status =
+		ary_history_files_open(files->store, files->stopped, &later, expired->err);
+	if (status != ARY_OK)
+		return status;
+	later->is_abandoned = files->is_abandoned;
+	later->abandoned_context = files->abandoned_context;
+	status = ary_lookup_prefix(later, &expired->keys->wanted, files->last + 1, later->last,
+				   visit_later, expired, expired->err);
+	ary_history_files_unref(later);
+	return status;
+}
+
 enum ary_status ary_changed_keys_add_expired(struct ary_changed_keys *keys,
 					     struct ary_history_files *files, struct ary_error *err)
 {
 	struct expired expired = {.keys = keys, .last = files->last, .err = err};
 	struct ary_bytes prefix;
 	enum ary_status status = ARY_OK;
-	if (!ary_expiry_has_expired(files->store))
-		return ARY_OK;
-	for (size_t at = 0; status == ARY_OK && ary_history_keys_next(&keys->wanted, &at, &prefix);)
+	const bool has_expired = ary_expiry_has_expired(files->store);
+	for (size_t at = 0;
+	     has_expired && status == ARY_OK && ary_history_keys_next(&keys->wanted, &at, &prefix);)
 		status = scan_expired(&expired, files, prefix);
+	/* After the scan, because an Expire record takes its key out of the index. */
+	if (status == ARY_OK && atomic_load(&files->store->visibility.announced_seq) > files->last)
+		status = add_expired_later(&expired, files);
 	return status;
 }
 

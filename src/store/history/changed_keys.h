@@ -50,8 +50,8 @@ ARY_MUST_CHECK enum ary_status ary_changed_keys_add(struct ary_changed_keys *key
 						    struct ary_history_files *files, uint64_t first,
 						    uint64_t last, struct ary_error *err);
 
-/* Adds the keys whose value in FILES has expired, but has no Expire record yet. A read-only store
- * writes none. Fails as ary_changed_keys_add. */
+/* Adds the keys whose value in FILES has expired, but has no Expire record in FILES. A read-only
+ * store writes none. Fails as ary_changed_keys_add. */
 ARY_MUST_CHECK enum ary_status ary_changed_keys_add_expired(struct ary_changed_keys *keys,
 							    struct ary_history_files *files,
 							    struct ary_error *err);
