@@ -16,6 +16,7 @@
 #include "store/feed/store_id.h"
 #include "store/history/excepted.h"
 #include "store/history/history_private.h"
+#include "store/history/search.h"
 #include "store/history/undo_private.h"
 #include "store/history/value.h"
 #include "store/placement/placement.h"
@@ -110,6 +111,19 @@ static enum ary_status refuse_moved(const struct ary_placements *placements,
 			(int)moved.size, (const char *)moved.data);
 }
 
+/* Raises `now` to `at`, unless a change is between them. A time resolves to the last change that is
+ * kept, so it may seem to come before a revision whose change is gone. */
+static enum ary_status raise_until(struct ary_history_changes *changes, struct ary_error *err)
+{
+	struct ary_history_stamp change = {.seq = 0};
+	enum ary_status status =
+		ary_history_search_seq(changes->files, changes->at.seq, &change, err);
+	if (status == ARY_OK && change.seq > changes->now.seq)
+		return ary_fail(err, ARY_INVALID, "until comes before diff");
+	changes->now.seq = changes->at.seq;
+	return status;
+}
+
 /* Sets `at`, and for `until` also `now`. */
 static enum ary_status resolve(struct ary_history *history, struct ary_history_changes *changes,
 			       struct ary_error *err)
@@ -122,7 +136,7 @@ static enum ary_status resolve(struct ary_history *history, struct ary_history_c
 		return status;
 	status = ary_history_resolve(history, &options->until, &changes->now, err);
 	if (status == ARY_OK && changes->now.seq < changes->at.seq)
-		return ary_fail(err, ARY_INVALID, "until comes before diff");
+		status = raise_until(changes, err);
 	return status == ARY_OK ? check_ambiguity(history, &options->keys, &changes->now, err)
 				: status;
 }

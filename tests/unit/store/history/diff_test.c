@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a diff has a key that expires while it runs. tests/together/history_test.sh checks the
- * rest against a model. */
+/* Promise: a diff has a key that expires while it runs, and its end may be a time whose changes are
+ * gone. tests/together/history_test.sh checks the rest against a model. */
 /* Tier: tsan_soak */
+#include "lib/store/compaction.h"
 #include "lib/store/fixture.h"
 #include "lib/test.h"
 #include "store/history/undo.h"
@@ -13,6 +14,7 @@ static int setup(void **state)
 	int code = store_test_setup(state);
 	struct store_test *test = *state;
 
+	test->options.history_except = "busy/";
 	fault_env_hold_clock(test->faults, true);
 	fault_env_set_wall_ms(test->faults, START_MS);
 	store_test_open(test);
@@ -73,4 +75,24 @@ TEST_WITH(diff_has_a_key_whose_expire_record_is_written_after_the_open, setup, s
 	fault_env_set_wall_ms(test->faults, START_MS + 1);
 	store_test_set(test, "later", "comes after the Expire records");
 	expect_keys(changes, "-expired ");
+}
+
+TEST_WITH(diff_up_to_a_time_whose_changes_are_gone_is_not_called_reversed, setup,
+	  store_test_teardown)
+{
+	const struct ary_point_in_time until = {.number = START_MS + 1};
+	struct store_test *test = *state;
+	struct ary_history_changes *changes;
+
+	store_test_set(test, "quiet", "old");
+	uint64_t seq = store_test_set(test, "busy/k", "1");
+	fault_env_set_wall_ms(test->faults, START_MS + 2);
+	store_test_set(test, "busy/k", "2");
+	uint64_t last = store_test_set(test, "quiet", "new");
+	store_test_compact(test);
+	assert_int_equal(open_diff(test, last, &until, &changes), ARY_INVALID);
+	assert_int_equal(open_diff(test, seq, &until, &changes), ARY_OK);
+	expect_keys(changes, "");
+	(void)compaction_run(test->store, true);
+	assert_int_equal(open_diff(test, seq, &until, &changes), ARY_FORGOTTEN);
 }
