@@ -123,11 +123,6 @@ class History:
                 if keys.has(change.key) and by in (None, change.by) and not since.includes(change)
                 and (until is None or until.includes(change))]
 
-    def is_ambiguous(self, point: Point) -> bool:
-        """A cluster's clock may go back a little, so that a time occurs twice."""
-        included = [point.includes(change) for change in self.changes]
-        return included != sorted(included, reverse=True)
-
     def resolve(self, point: Point) -> tuple[int, int]:
         """How many changes the state at POINT has, and the time by which its values expire."""
         changes = self.changes

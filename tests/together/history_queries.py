@@ -57,7 +57,16 @@ class Reader:
             *[Point(str(change.seq), seq=change.seq), Point(f"{change.seq}~", seq=change.first - 1),
               Point(time_text(time), time=time)] * 2,
             Point(f"{age}s", time=self.now() - age * 1000)])
-        return self.any_point() if self.history.is_ambiguous(point) else point
+        return self.any_point() if self.is_ambiguous(point) else point
+
+    def is_ambiguous(self, point: Point) -> bool:
+        """A cluster's clock may go back a little, so that a time occurs twice. And a revision whose
+        Expire record is omitted has no time, by which the next values have expired or not."""
+        changes, count = self.history.changes, self.history.resolve(point)[0]
+        included = [point.includes(change) for change in changes]
+        return included != sorted(included, reverse=True) or (
+            point.time is None and changes[count - 1].cmd == "Expire"
+            and changes[count - 1].key.startswith(EXCEPTED))
 
     def any_range(self) -> tuple[Point, Point | None]:
         """The end is None, or has at least one more change than the beginning."""
@@ -75,6 +84,7 @@ class Reader:
             quote_via=urllib.parse.quote)
         self.tell(f"{self.node.name}, as {token}: {target}")
         reply = self.node.ask("GET", target, token=token)
+        # The model is compared with all but the end of a long body.
         if token != ADMIN:
             assert not leaks.markers(leaks.head(reply.fields), reply.body[-2000:]), reply
         if len(reply.body) <= DESCRIBED_BYTES_MAX:
@@ -166,8 +176,8 @@ class Reader:
             names = reply.field("Aryavarth-History-Except")
             prefixes = tuple(map(urllib.parse.unquote_to_bytes, names.split(","))) if names else ()
             for prefix in prefixes:
-                assert prefix in EXCEPTED and keys.overlaps(prefix) and at.is_before(self.omitted), \
-                    f"leaving out {prefix} has no cause"
+                assert at.is_before(self.omitted), f"leaving out {prefix} has no cause"
+                assert prefix in EXCEPTED and keys.overlaps(prefix), f"{prefix} has other keys"
                 self.tally["diff or undo: excepted"] += 1
             expect_equal((mark["cmd"], mark.get("partial", False), "elsewhere" in mark),
                          ("Mark", bool(prefixes) or keys.is_filtered(), False))

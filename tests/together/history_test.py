@@ -3,9 +3,9 @@
 
     history_test.py PROGRAM clusters|single SEED ROUNDS
 
-Each round has the next seed, and new nodes: by turns one node, and a cluster of three. This file
-has the steps that change the store. After each write, the change feed gives the revisions and
-times, and must have just the changes that the test has made."""
+Each round has the next seed, and new nodes: one node if the seed is even, else a cluster of three.
+This file has the steps that change the store. After each write, the change feed gives the revisions
+and times, and must have just the changes that the test has made."""
 import collections
 import glob
 import json
@@ -238,7 +238,7 @@ class Round:
                  self.kill_during_transaction: 0 if self.is_cluster else 1}
         self.play(common)
         self.play({self.transact_in_bulk: 2, self.put_large: 2, self.transact: 10})
-        self.play({self.put: 5})
+        self.put()  # a full segment is sealed by the next write
         self.await_key_indexes()
         self.play(common)
         self.play(common | rough | {self.transact_in_bulk: 1})

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: the log of a prefix, its diff and the undo of its deleted keys are exact, or say that
 # they are partial, and say so only with a cause. That holds under transactions, expiry, large
-# values, compactions and kills, on a follower and a read replica, and with tokens for some prefixes.
+# values, compactions and kills, on a follower and a read replica, and with a token for a prefix.
 # ARYAVARTH_SEED sets the choices, ARYAVARTH_WORLDS how many rounds there are.
 #
 # A model has every change, and knows which compactions may have dropped some. A failure prints the
