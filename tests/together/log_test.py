@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """Promise: the log of a prefix and its diff mean the same in every topology, and name the cause of
 a refusal. suite.py runs this, before the tests that restore backups."""
+import base64
 import json
 
 from case import Case
@@ -122,4 +123,13 @@ class Edges(LogCase):
         self.assertEqual([[(change["size"], len(change.get("value", ""))) for change in changes]
                           for changes in self.pages("include=value")],
                          [[(MIB + 1, 0), (MIB, MIB)], [(1, 1)]])
+        self.key("DELETE", "k").expect(204)
+
+    def test_values_of_control_characters_come_in_base64(self) -> None:
+        """As JSON text, the line of this diff would have 12 MiB."""
+        good = self.put("k", b"\1" * MIB)
+        self.put("k", b"\2" * MIB)
+        line = self.changes(f"diff={good}&include=value").expect(200).lines()[0]
+        self.assertEqual([base64.b64decode(line[side]["value_b64"]) for side in ("old", "new")],
+                         [b"\1" * MIB, b"\2" * MIB])
         self.key("DELETE", "k").expect(204)
