@@ -16,6 +16,7 @@ enum {
 	/* Up to this many lines, insertion sort is faster than a radix pass. */
 	SMALL_COUNT = 16,
 	DIGITS = 257, /* the end of a key, and each byte */
+	PREFETCH_LINES = 8,
 };
 
 /* A line of the current run. Its *handle* is its position in the writer's `lines`. */
@@ -173,6 +174,8 @@ static bool put_page(struct ary_key_table_writer *writer, const uint32_t *handle
 	struct ary_bytes stub = fence;
 	size_t start = pages->size;
 	do {
+		if (*at + PREFETCH_LINES < writer->count)
+			__builtin_prefetch(writer->lines.data + handles[*at + PREFETCH_LINES]);
 		if (!put_entry(line_at(writer->lines.data, handles[*at]), &stub, pages))
 			return false;
 	} while (++*at < writer->count && pages->size - start < writer->page_bytes);

@@ -143,7 +143,8 @@ TEST(random_keys_and_prefixes_are_found_in_any_number_of_runs_and_pages)
 		count = draw(draw(5) == 0 ? LINES_MAX : 100);
 		for (size_t i = 0; i < count; i++)
 			draw_key(&keys[i], i);
-		write_table((size_t)1 << draw(22), (size_t)1 << draw(13), LINE_BYTES << draw(8));
+		write_table((size_t)1 << draw(22), (size_t)1 << draw(13),
+			    (size_t)LINE_BYTES << draw(8));
 		for (size_t i = 0; i < TEXTS; i++)
 			draw_key(&texts[i], count);
 		texts[0].size = 0;
