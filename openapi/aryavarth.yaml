@@ -4182,7 +4182,7 @@ components:
         transaction are unknown. That has two effects, which you avoid by asking for a time. First, the response is 410
         if the change may have begun a transaction with other keys, or if the store's revisions may have jumped over it.
         Second, a value may have expired between the stored changes before and after it. Then a read of that key gets
-        410, and an export has the value with its `expires`.
+        410, and an export or a diff has the value with its `expires`.
       schema:
         type: [string, integer]
       examples:
