@@ -4268,7 +4268,7 @@ components:
       in: query
       required: false
       description: |
-        Only changes after this time or revision. The formats are those of `at`.
+        Only changes after this time or revision, which the store must have reached. The formats are those of `at`.
       schema:
         type: [string, integer]
       example: 1d

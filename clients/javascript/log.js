@@ -12,7 +12,7 @@ import {bytesOf} from './values.js'
 const PAGE_CHANGES = 1000
 
 /** @param {import('./client.js').When} [when] */
-export const whenOf = when => typeof when === 'object' ? when.toISOString() : when
+export const whenOf = when => typeof when === 'object' ? when?.toISOString() : when
 
 /**
  * @param {Item} item a version of a key, or a change of the log

@@ -19,6 +19,7 @@ MISTAKES = {
     "/history?since=1h~": "since must be",
     "/history?since=2&until=1": "until comes before since",
     "/history?since=1h&until=2h": "until comes before since",
+    "/history?since=9000000000000000": "since is after the latest revision",
     "/history?by=": "by must be the name of a writer",
     "/history?include=meta": "include must be value",
     "/history?next=1.2.3": "next must be what the previous page gave",

@@ -3,19 +3,25 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "api/auth/tokens.h"
 #include "api/history/query.h"
 #include "api/history/version_json.h"
 #include "api/list/list_query.h"
 #include "api/list/list_writer.h"
+#include "api/message/context.h"
 #include "api/message/problem.h"
 #include "api/message/response.h"
 #include "api/message/uri.h"
 #include "base/alloc.h"
+#include "base/memory/charge.h"
 #include "base/number.h"
 #include "log/json_string.h"
 #include "store/history/prefix_log.h"
+
+/* The memory for making a page with values: its text, and a record with its decoded value. */
+enum { VALUES_BYTES = 8 * 1024 * 1024 };
 
 /* A bound of the range, from a parameter. */
 struct bound {
@@ -30,7 +36,8 @@ struct log {
 	struct bound until;
 	bool has_range; /* from the parameter `next`, which replaces the bounds */
 	bool with_values;
-	struct ary_grant *grant; /* a reference; NULL: the client may write all keys */
+	struct ary_grant *grant;  /* a reference; NULL: the client may write all keys */
+	struct ary_charge charge; /* until the response is charged instead */
 	struct ary_buf prefix;
 	struct ary_buf by;
 	/* The elements of two JSON arrays: */
@@ -42,6 +49,7 @@ static void free_log(void *work)
 {
 	struct log *log = work;
 
+	ary_charge_lower(&log->charge, 0);
 	ary_grant_unref(log->grant);
 	ary_buf_release(&log->prefix);
 	ary_buf_release(&log->by);
@@ -103,12 +111,16 @@ static enum ary_status find_changes(struct ary_history_request *request,
 				    struct ary_history *history, struct ary_error *err)
 {
 	struct log *log = (struct log *)(void *)request;
-	enum ary_status status = ARY_OK;
+	enum ary_status status =
+		ary_charge_raise(&log->charge, log->with_values ? VALUES_BYTES : 0, err);
 
-	if (!log->has_range)
+	if (status == ARY_OK && !log->has_range)
 		status = ary_prefix_log_resolve(history, when_of(&log->since), when_of(&log->until),
 						&log->page.range, err);
-	return status == ARY_OK ? ary_prefix_log_read(history, &log->page, err) : status;
+	if (status == ARY_OK)
+		status = ary_prefix_log_read(history, &log->page, err);
+	ary_charge_lower(&log->charge, log->changes.size);
+	return status;
 }
 
 /* ---- The cursor: the rest of the range, so that an age such as `2h` does not drift ---- */
@@ -203,6 +215,7 @@ enum ary_step ary_history_log_begin(struct ary_api *api, struct ary_call *call)
 		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
 	call->work = log;
 	call->free_work = free_log;
+	log->charge.budget = ary_api_flight_bytes(api);
 	log->request.find = find_changes;
 	log->request.query.length = ARY_HISTORY_LENGTH_PAGE;
 	log->page = (struct ary_prefix_log_page){.add_change = add_change,
@@ -216,25 +229,40 @@ enum ary_step ary_history_log_begin(struct ary_api *api, struct ary_call *call)
 	return step == ARY_STEP_GO_ON ? ARY_STEP_PARK : step;
 }
 
+/* Turns `changes` into the whole page, without a second copy of its text. */
+static bool complete_page(struct log *log)
+{
+	const struct ary_history_point *since = &log->request.since;
+	struct ary_buf *text = &log->changes;
+	struct ary_buf head = {0};
+	bool fits = append(&head, "{") &&
+		    ary_version_json_since(since->seq, since->time_ms, &head) &&
+		    append(&head, ",\"partial\":[") &&
+		    ary_buf_append(&head, ary_buf_view(&log->gaps)) &&
+		    append(&head, "],\"changes\":[") && append(text, "],\"next\":") &&
+		    append_next(text, &log->page) && append(text, "}\n") &&
+		    ary_buf_reserve(text, head.size);
+
+	if (fits) {
+		memmove(text->data + head.size, text->data, text->size);
+		memcpy(text->data, head.data, head.size);
+		text->size += head.size;
+	}
+	ary_buf_release(&head);
+	return fits;
+}
+
 void ary_history_log_finish(struct ary_api *api, struct ary_call *call)
 {
-	const struct log *log = call->work;
-	const struct ary_history_point *since = &log->request.since;
-	struct ary_buf text = {0};
+	struct log *log = call->work;
 
+	ary_charge_lower(&log->charge, 0);
 	if (!ary_history_request_succeeded(api, call) ||
 	    !ary_history_request_keeps_grant(call, log->grant))
 		return;
-	bool fits = append(&text, "{") &&
-		    ary_version_json_since(since->seq, since->time_ms, &text) &&
-		    append(&text, ",\"partial\":[") &&
-		    ary_buf_append(&text, ary_buf_view(&log->gaps)) &&
-		    append(&text, "],\"changes\":[") &&
-		    ary_buf_append(&text, ary_buf_view(&log->changes)) &&
-		    append(&text, "],\"next\":") && append_next(&text, &log->page) &&
-		    append(&text, "}\n");
+	bool fits = complete_page(log);
 
-	ary_respond_owned(&call->response, 200, ARY_TYPE_JSON, &text);
+	ary_respond_owned(&call->response, 200, ARY_TYPE_JSON, &log->changes);
 	ary_response_constant(&call->response, "Cache-Control", "no-store");
 	call->response.incomplete = call->response.incomplete || !fits;
 }

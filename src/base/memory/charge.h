@@ -12,6 +12,7 @@
  * A request counts as:
  * - PUT: its body, up to 1 MiB.
  * - GET: its response. A value also counts with its record, and a large value with one part.
+ * - A page of /history with values: 8 MiB while it is made.
  * - A transaction: up to 3 times its body, and 1 KiB for each change.
  * - PATCH: the patch, the stored record, the result, and 24 to 48 bytes for each JSON member.
  * - An upload of lines: 192 KiB to 4 MiB, and a long line; 3 times, once that is complete.

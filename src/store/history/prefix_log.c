@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "store/history/prefix_log.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 
 #include "base/alloc.h"
@@ -26,6 +27,10 @@ enum ary_status ary_prefix_log_resolve(struct ary_history *history,
 {
 	enum ary_status status = ARY_OK;
 	*out = (struct ary_prefix_log_range){.last_seq = UINT64_MAX, .last_ms = UINT64_MAX};
+	/* An empty log would hide the mistake, such as a Unix time or another shard's revision. */
+	if (since != NULL && since->is_seq && since->number > history->files->last)
+		return ary_fail(err, ARY_INVALID, "since is after the latest revision, %" PRIu64,
+				history->files->last);
 	if (since != NULL && !since->is_seq)
 		out->after_ms = since->number;
 	if (until != NULL && !until->is_seq)

@@ -23,8 +23,8 @@ struct ary_prefix_log_range {
 	uint64_t last_ms;
 };
 
-/* Sets *OUT to the changes after SINCE, up to UNTIL. Both may be NULL. Fails as
- * ary_history_search_seq. */
+/* Sets *OUT to the changes after SINCE, up to UNTIL. Both may be NULL. INVALID if the store has
+ * not reached the revision SINCE. Also fails as ary_history_search_seq. */
 ARY_MUST_CHECK enum ary_status ary_prefix_log_resolve(struct ary_history *history,
 						      const struct ary_point_in_time *since,
 						      const struct ary_point_in_time *until,
