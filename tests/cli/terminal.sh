@@ -24,6 +24,7 @@ shows() {
 	check "$1 names the key" grep -qa forged terminal
 	check "$1 escapes the key" \
 		fails env LC_ALL=C grep -qa -e $'[\e\x7f\x9b]' -e '^forged' terminal
+	check "$1 prints UTF-8" iconv -f UTF-8 -t UTF-8 -o /dev/null terminal
 }
 
 serve --durability never

@@ -49,18 +49,18 @@ static bool is_output_terminal(void)
 static void show(struct ary_bytes key, FILE *out)
 {
 	bool is_text = ary_utf8_valid(key);
-	uint8_t before = 0;
+	bool is_c1 = false;
 
 	for (size_t i = 0; i < key.size; i++) {
 		uint8_t c = key.data[i];
 
 		/* In UTF-8, C2 followed by a byte below A0 is a C1 control character. */
-		if (c < 0x20 || c == 0x7f || (c >= 0x80 && !is_text) ||
-		    (before == 0xc2 && c < 0xa0))
+		if (c >= 0xc0 || c < 0x80)
+			is_c1 = is_text && c == 0xc2 && key.data[i + 1] < 0xa0;
+		if (c < 0x20 || c == 0x7f || (c >= 0x80 && !is_text) || is_c1)
 			fprintf(out, "\\x%02x", c);
 		else
 			fputc(c, out);
-		before = c;
 	}
 }
 
