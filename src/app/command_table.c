@@ -312,7 +312,7 @@ static const struct ary_command commands[] = {
 	    "diff and undo --at 42~, which means just before it.",
 	  .examples = "aryavarth log prod/ --since 1d\n"
 		      "aryavarth diff prod/ --at 42~ --values\n"
-		      "aryavarth undo prod/ --at 42~\n",
+		      "aryavarth undo --prefix prod/ --at 42~\n",
 	  .if_too_many = "log takes one prefix. For a range of time, type --since 1d",
 	  .on_ok = "the changes are printed, or there is none",
 	  .on_miss = "of a store with shards, a shard has failed or was not reached" },
@@ -327,28 +327,29 @@ static const struct ary_command commands[] = {
 	    "the changes back.",
 	  .examples = "aryavarth diff prod/ --at 1d\n"
 		      "aryavarth diff prod/ --at 42~ --values\n"
-		      "aryavarth undo prod/ --at 42~\n",
+		      "aryavarth undo --prefix prod/ --at 42~\n",
 	  .if_too_many = "diff takes one prefix. Type --at before the time or the revision",
 	  .on_ok = "the differences are printed, or there is none",
 	  .on_miss = "of a store with shards, a shard has failed or was not reached" },
-	{ .name = "undo", .bit = ARY_FOR_UNDO, .arguments = "[PREFIX]", .run = ary_cmd_undo,
-	  .arguments_max = 1,
+	{ .name = "undo", .bit = ARY_FOR_UNDO, .arguments = "", .run = ary_cmd_undo,
 	  .group = ARY_GROUP_DATA,
-	  .usage = "[PREFIX] --at WHEN [--deleted] [--dry-run]\n",
+	  .usage = "--at WHEN [--prefix PREFIX] [--deleted] [--dry-run]\n",
 	  .help = "restore keys to an earlier point in time",
-	  .more = "Gives each key below PREFIX the value that it had at --at, and deletes the "
-	    "keys that did not exist then. Without PREFIX, it does so for all keys.\n"
+	  .more = "Gives each key below --prefix the value that it had at --at, and deletes the "
+	    "keys that did not exist then. A value whose TTL is over by now counts as missing.\n"
 	    "If somebody writes a key while the command runs, that write stays, and counts in "
 	    "'conflicts'. An undo makes new changes, so you can undo it, too. Prints a summary, "
 	    "with one name and its number per line.\n"
 	    "Find the first wrong change with 'aryavarth log PREFIX'. If it has the revision 42, "
 	    "--at 42~ is just before it. All later changes below the prefix are undone, too, and "
-	    "'aryavarth diff' shows them. The store's --history limits how far back --at can go.",
+	    "'aryavarth diff' shows them. To choose single keys, use Folder history in the "
+	    "console. The store's --history limits how far back --at can go.",
 	  .examples = "aryavarth log prod/ --since 1d\n"
 		      "aryavarth diff prod/ --at 42~ --values\n"
-		      "aryavarth undo prod/ --at 42~\n"
-		      "aryavarth undo notes/ --at 2h --deleted --dry-run\n",
-	  .if_too_many = "undo takes one prefix. Type --at before the time or the revision",
+		      "aryavarth undo --prefix prod/ --at 42~\n"
+		      "aryavarth undo --prefix notes/ --at 2h --deleted --dry-run\n",
+	  .if_too_many = "Type --prefix before the prefix: aryavarth undo --at 2h --prefix "
+			 "PREFIX",
 	  .on_ok = "the changes are undone, except for conflicts",
 	  .on_miss = "of a store with shards, a shard has failed or was not reached" },
 	{ .name = "watch", .bit = ARY_FOR_WATCH, .arguments = "[PREFIX]", .run = ary_cmd_watch,

@@ -129,7 +129,7 @@ void ary_help_overview(FILE *out)
 		       "aryavarth set app/greeting hello\n"
 		       "curl http://127.0.0.1:8080/keys/app/greeting\n"
 		       "aryavarth log app/ --since 1d                # who changed what\n"
-		       "aryavarth undo --at 5m app/                  # as it was 5 minutes ago\n");
+		       "aryavarth undo --at 5m --prefix app/         # as it was 5 minutes ago\n");
 	fputs("\nName a server with --server URL or ARYAVARTH_SERVER, and its token with\n"
 	      "--token-file FILE or ARYAVARTH_TOKEN. Without a server, the commands for keys\n"
 	      "and data open the directory ./data, or the one in --dir DIR.\n"

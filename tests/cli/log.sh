@@ -113,10 +113,10 @@ for how in deleted filter; do
 	expect 0 rm --prefix v/
 	expect 0 set v/lines later
 	expect 0 set v/new later
-	expect 0 undo v/ --at "$before" --deleted --dry-run
+	expect 0 undo --prefix v/ --at "$before" --deleted --dry-run
 	equals "the plan's writes" "$(count -v '"cmd":"Part"' out)" 4
 	if [ $how = deleted ]; then
-		expect 0 undo v/ --at "$before" --deleted
+		expect 0 undo --prefix v/ --at "$before" --deleted
 		assert_stdout 'sets 4\nremoves 0\nconflicts 0\n'
 	else
 		expect 0 undo --prefix v/ --at "$before" --dry-run
@@ -156,7 +156,9 @@ expect 0 log p/
 prints "$all"
 expect 0 stat p/A
 has out '^by deploy$'
-expect 0 undo p/ --at 7~ --deleted
+expect 2 undo p/ --at 7~ --deleted
+assert_stderr 'Type --prefix before the prefix'
+expect 0 undo --prefix p/ --at 7~ --deleted
 assert_stdout 'sets 1\nremoves 0\nconflicts 0\n'
 expect 0 diff p/ --at 7~
 assert_stdout 'changed  p/A\n'

@@ -13,8 +13,8 @@ import http.server, json, sys, urllib.parse
 def page(changes, cursor, *partial):
     return 200, {"since": None, "partial": partial, "changes": changes, "next": cursor}
 
-def problem(status, name):
-    return status, {"type": "/problems/" + name, "title": name, "status": status}
+def problem(status, name, **more):
+    return status, {"type": "/problems/" + name, "title": name, "status": status, **more}
 
 OLD = {"reason": "retention", "since": "2027-01-01T00:00:00.000Z"}
 EXPIRY = {"key_b64": "/w==", "seq": 9, "cmd": "Expire", "modified": "2027-01-04T14:02:11.900Z"}
@@ -25,7 +25,8 @@ REPLIES = {
     "/history broken ": page([EXPIRY], "1"),
     "/history broken 1": (200, {"keys": [], "next": None}),
     "/changes old ": problem(400, "unknown-parameter"),
-    "/changes tilde ": problem(400, "invalid-parameter"),
+    "/changes tilde ": problem(400, "invalid-parameter", detail="undo must be a time ago"),
+    "/changes late ": problem(400, "invalid-parameter", detail="the latest revision is 5"),
 }
 
 class Handler(http.server.BaseHTTPRequestHandler):
@@ -64,8 +65,10 @@ expect 3 log old
 assert_stderr 'lacks the log of a prefix; upgrade the server'
 expect 3 diff old --at 1h
 assert_stderr 'lacks diff; upgrade the server'
-expect 3 undo old --at 1h --deleted
+expect 3 undo --prefix old --at 1h --deleted
 assert_stderr 'lacks undo --deleted; upgrade the server'
-expect 2 undo tilde --at 7~
+expect 2 undo --prefix tilde --at 7~
 assert_stderr 'up to 0.5.0 does not know the ~'
+expect 2 undo --prefix late --at 7~
+check "a new server is not called old" fails grep -q 0.5.0 "$work/err"
 finish

@@ -62,9 +62,9 @@ assert_stderr 'the permission stats'
 expect 1 diff p/ --at "$before" --token-file team
 assert_stdout 'deleted  p/1\n'
 
-expect 0 undo p/ --at "$before" --deleted --dry-run
+expect 0 undo --prefix p/ --at "$before" --deleted --dry-run
 equals "the plan's keys" "$(cut -d '"' -f 8 out | xargs)" 'p/1 p/far/2'
-expect 0 undo p/ --at "$before" --deleted
+expect 0 undo --prefix p/ --at "$before" --deleted
 has out '^sets 2$' '^removes 0$'
 expect 0 diff p/ --at "$before"
 assert_stdout 'changed  p/far/4\n'

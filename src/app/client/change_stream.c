@@ -208,7 +208,8 @@ static enum ary_status get(struct ary_change_stream *changes, const struct ary_c
 				"%.100s: the server lacks %s; upgrade the server",
 				changes->server.url.base, query->feature);
 	if (query->when.size > 0 && query->when.data[query->when.size - 1] == '~' &&
-	    ary_reply_is(&changes->transfer.reply, ARY_PROBLEM_INVALID_PARAMETER))
+	    ary_reply_is(&changes->transfer.reply, ARY_PROBLEM_INVALID_PARAMETER) &&
+	    strstr(err->text, "must be a time ago") != NULL)
 		return ary_fail(err, status, "%s; a server up to 0.5.0 does not know the ~",
 				err->text);
 	if (status != ARY_OK)

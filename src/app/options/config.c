@@ -225,11 +225,11 @@ static enum ary_status read_words(struct parser *parser, struct ary_error *err)
 	return ARY_OK;
 }
 
-/* Makes the argument of list, watch, log, diff and undo their --prefix. */
+/* Makes the argument of list, watch, log and diff their --prefix. That of undo must be a flag:
+ * an unset variable in its place would leave no word, and so undo all keys. */
 static enum ary_status read_prefix_argument(struct parser *parser, struct ary_error *err)
 {
-	const uint64_t commands = ARY_FOR_LIST | ARY_FOR_WATCH | ARY_FOR_LOG | ARY_FOR_DIFF |
-				  ARY_FOR_UNDO;
+	const uint64_t commands = ARY_FOR_LIST | ARY_FOR_WATCH | ARY_FOR_LOG | ARY_FOR_DIFF;
 	struct ary_config *config = parser->config;
 
 	if (parser->command == ARY_FOR_WATCH && config->is_repeated[ARY_OPTION_prefix])
