@@ -64,7 +64,7 @@ groups:
             Undo reaches back only to history_since in GET /stats. The log message
             history_dropped_early has the reason, and says what to do.
       - alert: AryavarthHistoryOverdue
-        expr: aryavarth_history_overdue == 1
+        expr: aryavarth_history_overdue > 0
         for: 1h
         labels:
           severity: warning
