@@ -125,6 +125,8 @@ END
 chmod +x "$work/no_space"
 start_through no_space "$failing"
 check "the node starts, and follows the leader" wait_for has_logged 'leader ' 0
+# The next start would replace the log messages that say why.
+! has_failed || finish
 check "writes go on" wait_for put "$other" two 8
 check "the started node reports its full disk" wait_for is_reported_full
 kill -KILL "$(sed -n 's/^TracerPid:\s*//p' "/proc/$(pid_of "$failing")/status")"
