@@ -59,6 +59,7 @@ PREFIX_COMMANDS = [
 COMMANDS = [
     "get mine/00", "get mine/00 mine/02", "get mine/00 --at {old}", "get mine/00 --versions",
     "list --prefix mine/ --contains 1", "stat mine/00", "export --prefix mine/ --at {recent}",
+    "log mine/", "diff mine/ --at {old} --values",
     "export --prefix mine/ --changes --after {recent}", "stats", "health", *PREFIX_COMMANDS,
     "places"]
 # This stands for all commands with --dir, which open the store.
