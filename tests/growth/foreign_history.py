@@ -70,7 +70,8 @@ def measure_reads(node, good):
 
 
 def measure_waits(node, revision):
-    """Returns the longest time of a `?history` while the undo of all keys is planned."""
+    """Returns the longest wait of a `?history` while the undo of all keys is planned: its time
+    beyond what it takes alone."""
     def time_history():
         begun = time.monotonic()
         node.ask("GET", "/keys/prod/0?history").expect(200)
@@ -88,7 +89,7 @@ def measure_waits(node, revision):
     print(f"  ?history: {alone * 1e3:.0f} ms alone; beside an undo, median "
           f"{statistics.median(times) * 1e3:.0f} and at most {max(times) * 1e3:.0f} ms "
           f"({len(times)} requests)", flush=True)
-    return max(times)
+    return max(times) - alone
 
 
 def run(program, size, value_bytes):
