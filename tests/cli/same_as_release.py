@@ -246,8 +246,9 @@ class Twin:
         return [self.store, *sorted(self.store.rglob("*"))] if self.store.exists() else []
 
     def data(self):
-        """The names of the files with the inherited options, and the records of all segments."""
-        paths = self.paths()
+        """The names of the files with the inherited options, and the records of all segments.
+        Key indexes do not count: they are caches, which a full compaction now removes."""
+        paths = [path for path in self.paths() if path.suffix != ".keys"]
         return (b"\n".join([*(bytes(path.relative_to(self.folder)) for path in paths),
                             *(path.read_bytes() for path in paths if path.name == "OPTIONS")]),
                 b"".join(path.read_bytes().rstrip(b"\n") + b"\n"
