@@ -3,7 +3,7 @@ AC_PREREQ([2.71])
 dnl The lists of files, which automake reads next, are not in git.
 m4_syscmd([build-aux/update-file-lists >/dev/null])dnl
 m4_assert(m4_sysval == 0)dnl
-AC_INIT([Aryavarth], [0.5.0], [], [aryavarth])
+AC_INIT([Aryavarth], [0.6.0], [], [aryavarth])
 AC_CONFIG_SRCDIR([build-aux/LAYERS])
 AC_CONFIG_AUX_DIR([build-aux])
 AC_CONFIG_MACRO_DIRS([m4])

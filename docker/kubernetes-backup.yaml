@@ -46,7 +46,7 @@ spec:
               type: RuntimeDefault
           containers:
             - name: backup
-              image: aryavarth:0.5.0
+              image: aryavarth:0.6.0
               args: [backup, /backup/1, --server, "http://aryavarth:8080",
                 --token-file, /secret/backup.token]
               resources:

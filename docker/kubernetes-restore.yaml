@@ -21,7 +21,7 @@ spec:
       type: RuntimeDefault
   containers:
     - name: restore
-      image: aryavarth:0.5.0
+      image: aryavarth:0.6.0
       command: [sleep, infinity]
       resources:
         requests:

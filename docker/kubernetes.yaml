@@ -77,7 +77,7 @@ spec:
                   matchLabels: *labels
       containers:
         - name: aryavarth
-          image: aryavarth:0.5.0
+          image: aryavarth:0.6.0
           args: [serve, --dir, /data, --listen, "0.0.0.0:8080"]
           env:
             - name: POD_NAME

@@ -3,7 +3,7 @@ openapi: 3.1.0
 info:
   title: Aryavarth
   # build-aux/describe copies the version from configure.ac. Do not edit it here.
-  version: '0.5.0'
+  version: '0.6.0'
   summary: A replicated key-value store with an HTTP API.
   license:
     name: MIT
