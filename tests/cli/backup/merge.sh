@@ -88,7 +88,7 @@ ask 200 -X PUT -d right "$url_a/keys/job?lock"
 ask 200 -X PUT -d stray "$url_b/keys/job?lock"
 mkdir bin
 ln -s "$aryavarth" bin/aryavarth
-sed -e ':join' -e '/\\$/{N; s/\\\n *//; b join' -e '}' "$top/docs/operate/RECOVERY.md" |
+sed -e ':join' -e '/\\$/{N; s/\\\n *//; b join' -e '}' "$top/docs/operate/SHARD-RECOVERY.md" |
 	grep '^    .*saved.jsonl' |
 	sed -E "s|(http://)?b.example:8080|$url_b|; s|/backup|f|" >recipe
 head -n 2 recipe | PATH=$work/bin:$PATH sh -e >out 2>err || fail "the recipe: $(cat err)"

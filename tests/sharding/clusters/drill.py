@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 """A disaster recovery drill on three shards: a cluster of three, and two single servers. Each round
 loses a node, a disk, a shard and everything, and merges a backup into a live shard, in random
-order. The operator follows BACKUP.md and RECOVERY.md. Each command is killed and repeated.
+order. The operator follows SHARDING.md and SHARD-RECOVERY.md. Each command is killed and repeated.
 Clients use all addresses meanwhile (drill_load.py).
 
     drill.py PROGRAM ROUNDS SEED
