@@ -49,7 +49,7 @@ static enum ary_exit check_foreign_keys(const struct ary_config *config, struct 
 		"the restore would hide keys that the target has and other shards own (%" PRIu64
 		" in all); nothing was restored. Keep clients away from the target, and save its "
 		"keys once, with 'aryavarth export %s'. Then repeat this command with --force, and "
-		"import the saved keys. RECOVERY.md in the docs has the lines",
+		"import the saved keys. SHARD-RECOVERY.md in the docs has the lines",
 		keys.count, store != NULL ? "--dir DIR" : "--server URL");
 }
 
