@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: MIT
 # Promise: the lines of CLUSTER.md that turn a cluster into a single server keep every
 # acknowledged write, or fail. That holds at a node that lags, if a process or a disk is lost
-# between the lines, and for a shard. Without a quorum, they keep all that the survivor has.
+# between the lines, and for the lines of SHARDING.md. Without a quorum, they keep all that the
+# survivor has.
 # Tier: plain
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
@@ -29,16 +30,20 @@ END
 chmod +x bin/aryavarth
 PATH=$work/bin:$PATH
 
-# Saves the page's blocks as scripts, with node 3 as a.example.
-block=0
-for script in convert serve back_up_shards restore_shard; do
-	block=$((block + 1))
-	recipe operate/CLUSTER.md 'Turn a cluster into a single server' shell $block |
-		sed -e "s/a\.example:8080/$host:7173/" -e "s/s\.example:8080/$single/" \
-			-e "s/0\.0\.0\.0:8080/$single/" \
-			-e 's/^aryavarth serve/exec &/' >"$script.sh"
-	check "the page has the block $script" [ -s "$script.sh" ]
-done
+# save_blocks PAGE HEADING SCRIPT...: saves the blocks as scripts, with node 3 as a.example.
+save_blocks() {
+	local page=$1 heading=$2 block=0 script
+	for script in "${@:3}"; do
+		block=$((block + 1))
+		recipe "$page" "$heading" shell $block |
+			sed -e "s/a\.example:8080/$host:7173/" -e "s/s\.example:8080/$single/" \
+				-e "s/0\.0\.0\.0:8080/$single/" \
+				-e 's/^aryavarth serve/exec &/' >"$script.sh"
+		check "$page has the block $script" [ -s "$script.sh" ]
+	done
+}
+save_blocks operate/CLUSTER.md 'Turn a cluster into a single server' convert serve
+save_blocks operate/SHARDING.md 'Turn a shard into a single server' back_up_shards restore_shard
 recipe operate/RECOVERY.md 'A lost quorum' shell >salvage.sh
 check "RECOVERY.md has the block salvage" [ -s salvage.sh ]
 
