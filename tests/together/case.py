@@ -11,7 +11,7 @@ USER, USER_NAME = jwt_sign.token("ann"), ISSUER + ".ann"
 USER_LINE = f"{ISSUER} write jwt {PREFIX} keys=100000 value=1G\n"
 
 # The outcome of a request: for the first name that fits, which is "limited token", that of a
-# topology, "JWT", or "otherwise". docs/GUARANTEES.md has the same table for users.
+# topology, "JWT", or "otherwise". docs/reference/LIMITS.md has the same table for users.
 DIFFERENCES = {
     "POST /changes with a backup": {
         "proxy": "409 lives-elsewhere", "JWT": "403 not-allowed", "otherwise": "200"},
