@@ -204,7 +204,7 @@ if [ "${ARYAVARTH_CASES-}" = all ]; then
 	follow 'Await data'
 	follow Restore 1
 	follow Restore 2
-	follow Restore 4
+	follow Restore 3
 	check "the restored cluster has the value" pod_has_value 1
 	check "the CronJob goes on" back_up
 
@@ -214,8 +214,8 @@ if [ "${ARYAVARTH_CASES-}" = all ]; then
 	chmod -R g+rwX backup
 	check "the CronJob saves both shards" back_up
 	follow Restore 1
+	follow 'Restore shards'
 	follow Restore 3
-	follow Restore 4
 	check "the restored shard has the value" pod_has_value 6
 	check "the CronJob goes on with shards" back_up
 
