@@ -160,14 +160,6 @@ static void free_store(struct ary_store *store)
 	free(store);
 }
 
-/* Makes STORE refuse all writes, and change no file. */
-static void set_opened_read_only(struct ary_store *store)
-{
-	store->opened_read_only = true;
-	store->read_only = true;
-	(void)ary_fail(&store->fault, ARY_READ_ONLY, "nothing can be written in its directory");
-}
-
 /* A value that cannot be read counts as the flag. */
 static bool has_restore_flag(struct ary_store *store)
 {
@@ -183,14 +175,19 @@ static bool has_restore_flag(struct ary_store *store)
 	return is_flag;
 }
 
-/* As ary_store_open. With OPENED_READ_ONLY the store refuses writes, and changes no file. */
-static enum ary_status open_store(const struct ary_store_options *options, bool opened_read_only,
-				  struct ary_store **out, struct ary_error *err)
+/* As ary_store_open. With a FAULT, the store refuses writes for that reason, and changes no file. A
+ * replicator asks for the reason as soon as the commit thread runs, so it cannot be set later. */
+static enum ary_status open_store(const struct ary_store_options *options,
+				  const struct ary_error *fault, struct ary_store **out,
+				  struct ary_error *err)
 {
 	struct ary_store *store = new_store(options);
 	struct ary_node node;
-	if (opened_read_only)
-		set_opened_read_only(store);
+	if (fault != NULL) {
+		store->opened_read_only = true;
+		store->read_only = true;
+		store->fault = *fault;
+	}
 	uint64_t start_ns = ary_monotonic_ns(options->env);
 	enum ary_status status = ary_except_list_check(options->history_except, err);
 	if (status == ARY_OK)
@@ -255,15 +252,12 @@ static bool open_despite_full_disk(const struct ary_store_options *options,
 	struct ary_store *store;
 	struct ary_error ignored;
 	if ((cause->os_errno != ENOSPC && cause->os_errno != EDQUOT) ||
-	    open_store(options, true, &store, &ignored) != ARY_OK)
+	    open_store(options, cause, &store, &ignored) != ARY_OK)
 		return false;
 	if (ary_segment_table_sum(&store->segments).bytes == 0) {
 		(void)ary_store_close(store, NULL);
 		return false;
 	}
-	ary_mutex_lock(&store->fault_lock);
-	store->fault = *cause;
-	ary_mutex_unlock(&store->fault_lock);
 	if (options->scrub)
 		ary_store_log_read_only(store, cause);
 	*out = store;
@@ -273,13 +267,17 @@ static bool open_despite_full_disk(const struct ary_store_options *options,
 enum ary_status ary_store_open(const struct ary_store_options *options, struct ary_store **out,
 			       struct ary_error *err)
 {
+	static const struct ary_error UNWRITABLE = {
+		.status = ARY_READ_ONLY,
+		.text = "nothing can be written in its directory",
+	};
 	struct ary_error own = {.os_errno = 0};
-	enum ary_status status = open_store(options, false, out, err != NULL ? err : &own);
+	enum ary_status status = open_store(options, NULL, out, err != NULL ? err : &own);
 	/* A command that only reads (it sets `no_expiry_writes`) falls back to a read-only open. It
 	 * does so if the files cannot be written, or if the store belongs to a cluster. */
 	if (options->no_expiry_writes &&
 	    (status == ARY_READ_ONLY || (status != ARY_OK && is_denied(err != NULL ? err : &own))))
-		return open_store(options, true, out, err);
+		return open_store(options, &UNWRITABLE, out, err);
 	/* A node that bootstraps a cluster has no log yet with which it could be a member. */
 	bool may_only_read = options->members == NULL &&
 			     (options->scrub || options->no_expiry_writes);
