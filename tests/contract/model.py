@@ -105,8 +105,11 @@ class Model:
         self._was_read(path, get, self.ask(get))
 
     def _was_updated(self, path, request, answer, get):
-        """The value must be the one in ANSWER, and keep its type."""
-        known = self.values.get(path, (b"", "text/plain; charset=utf-8"))
+        """The value must be the one in ANSWER, and keep its type. A new counter gets one."""
+        prefers_json = any(name.lower() == "prefer" and "counter=json" in value
+                           for name, value in request.fields)
+        new_type = "application/json" if prefers_json else "text/plain; charset=utf-8"
+        known = self.values.get(path, (b"", new_type))
         has_ttl = "ttl" in request.target or "aryavarth-ttl" in (
             name.lower() for name, _ in request.fields)
         self.values[path] = None
