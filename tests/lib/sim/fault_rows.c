@@ -9,9 +9,7 @@
 
 const struct fault_row fault_rows[] = {
 	{OPERATION(dir_open), .kind = FAULT_DIR_OPEN, .open = SELF, .verify = SELF},
-	/* A merge does not give history up if there is no space for its folder. */
-	{OPERATION(dir_open_child), .kind = FAULT_DIR_OPEN_CHILD, .open = SELF,
-	 .compact = BIT(NO_SPACE), .verify = SELF},
+	{OPERATION(dir_open_child), .kind = FAULT_DIR_OPEN_CHILD, .open = SELF, .verify = SELF},
 	{OPERATION(dir_close), .kind = FAULT_DIR_CLOSE},
 	{OPERATION(dir_list), .kind = FAULT_DIR_LIST, .open = SELF, .verify = SELF},
 	/* Not knowing which names are on the disk ends writing. */
