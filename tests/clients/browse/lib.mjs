@@ -9,10 +9,15 @@ const require = createRequire(`${process.env.NPM_DIR}/`)
 const playwright = require('playwright-core')
 const {source: axe} = require('axe-core')
 
-// Firefox is that of Debian, which playwright drives over WebDriver BiDi.
+// Firefox is that of Debian, which playwright drives over WebDriver BiDi. From 1.65 on, playwright
+// needs a command that this Firefox lacks: emulation.setMediaFeaturesOverride.
 export const isFirefox = process.env.ARYAVARTH_BROWSER === 'firefox'
 const launchFirefox = () =>
-  playwright._bidiFirefox.launch({executablePath: '/usr/bin/firefox-esr', timeout: 300000})
+  require('playwright-for-firefox').firefox.launch({
+    channel: 'moz-firefox',
+    executablePath: '/usr/bin/firefox-esr',
+    timeout: 300000
+  })
 // The headless shell needs about half the processor time of the full browser.
 const launchChromium = () =>
   playwright.chromium.launch({
