@@ -5,6 +5,7 @@
 # restore with and without shards. Processes stand in for the pods, with the arguments, variables
 # and /tmp of the manifests; each has a loopback address in place of its name.
 # Tier: tsan_soak
+cases=${ARYAVARTH_CASES-}
 # shellcheck source=tests/lib/job.sh
 . "$(dirname "$0")/../lib/job.sh"
 # shellcheck source=tests/lib/cluster.sh
@@ -200,7 +201,7 @@ follow 'Back up'
 check "the CronJob makes a backup" back_up
 check "the backup has the key" grep -rq photos/1 backup/1
 
-if [ "${ARYAVARTH_CASES-}" = all ]; then
+if [ "$cases" = all ]; then
 	follow 'Await data'
 	follow Restore 1
 	follow Restore 2

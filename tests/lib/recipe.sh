@@ -15,8 +15,9 @@ recipe() {
 }
 
 # run_recipe PAGE HEADING LANGUAGE [N]: runs the lines of that block in this shell. Each succeeds.
+# A line that ends with && is one with the next.
 run_recipe() {
-	recipe "$@" >"$work/recipe"
+	recipe "$@" | sed -e :a -e '/&&$/{N;s/\n */ /;ba' -e '}' >"$work/recipe"
 	check "$1 has a block below $2" [ -s "$work/recipe" ]
 	while IFS= read -r recipe_line <&3; do
 		eval "$recipe_line" || fail "$recipe_line"
