@@ -40,6 +40,7 @@ CRASHES = [b"%d" % -signal.SIGABRT, b"%d" % -signal.SIGSEGV, b"hangs"]
 TIME = re.compile(rb"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?Z|(?<!\d)[1-9]\d{12}(?!\d)")
 NOISE = [(re.compile(pattern), text) for pattern, text in [
     (rb'"crc":"\w{8}"', b'"crc":CRC'),
+    (rb'(version"?[ :=]+"?)\d+\.\d+\.\d+', rb"\1VERSION"),
     (rb'((?:store|store_id|timeline)"?[ :=]+"?)\d{6,}', rb"\1ID"),
     (rb'((?:_ms|_us|seconds)"?[ :=]+)[\d.]{1,9}\b', rb"\1DURATION"),
     (rb"(process|pid)([ =])\d+", rb"\1\2PID"),
@@ -47,6 +48,7 @@ NOISE = [(re.compile(pattern), text) for pattern, text in [
     (rb'((?:index_bytes|free_bytes|"others")"?[ :=]+)\d+', rb"\1N"),
     (rb"-[0-9a-f]{8}\.log", b"-CRC.log"),
     (rb"(bytes_after|written_bytes) \d+", rb"\1 N"),  # checksums have more or fewer digits
+    (rb"(bytes_before) \d+", rb"\1 N"),  # a record that the open writes may come before or after
     (rb"\d+\.log at byte \d+(: No space left on device\D*)\d*", rb"N.log\1"),
     (rb'"durable":\d+,', b""),  # only the first record of a group commit has it
 ]]
@@ -247,8 +249,10 @@ class Twin:
 
     def data(self):
         """The names of the files with the inherited options, and the records of all segments.
-        Key indexes do not count: they are caches, which a full compaction now removes."""
-        paths = [path for path in self.paths() if path.suffix != ".keys"]
+        Caches do not count: a full compaction now removes the key indexes, and each version removes
+        another one's SNAPSHOT."""
+        paths = [path for path in self.paths()
+                 if path.suffix != ".keys" and path.name != "SNAPSHOT"]
         return (b"\n".join([*(bytes(path.relative_to(self.folder)) for path in paths),
                             *(path.read_bytes() for path in paths if path.name == "OPTIONS")]),
                 b"".join(path.read_bytes().rstrip(b"\n") + b"\n"
@@ -318,6 +322,11 @@ class Comparison:
                 *(without_segment_bounds(result[-1]) for result in results)):
             del found["log"]
             found.pop("files", None)
+        # On a full disk, the release had no space for the first line of the next segment.
+        if command == "compact" and "log" in found and found["log"][0] == b"" and not (
+                first_difference(*(without_segment_bounds(result[-1]).rstrip(b"\n")
+                                   for result in results))):
+            del found["log"]
         # A full disk refuses a whole group commit, whose bounds are chance.
         if all(b"No space left on device;" in result[2] for result in results):
             found.pop("log", None)
