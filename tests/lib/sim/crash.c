@@ -10,7 +10,7 @@
 #include "base/check.h"
 #include "base/hash.h"
 
-enum { CHOICES_MAX = 512 };
+enum { CHOICES_MAX = 2048 };
 
 enum choice_kind { CHOICE_CHANGE, CHOICE_SIZE, CHOICE_SECTOR };
 
