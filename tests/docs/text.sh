@@ -108,7 +108,7 @@ done
 sed -n 's/^## \([0-9.]*[0-9]\).*/\1/p' "$top/CHANGELOG.md" >releases
 check "CHANGELOG.md names releases" [ -s releases ]
 grep -nwFf releases "$top"/docs/{,use/,operate/}*.md --exclude UPGRADE.md |
-	grep -vF "aryavarth:$version" && fail "a guide names a version; that belongs in the changelog"
+	grep -vF "aryavarth:$version" && fail "a guide names a version; use the changelog"
 
 equals "the names that two pages share, although all are installed in one folder" \
 	"$(basename -a "$top"/docs/{,*/}*.md | sort | uniq -d)" ''

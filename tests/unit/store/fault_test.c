@@ -72,11 +72,14 @@ static void expect_answer(const char *what, enum ary_status status, unsigned all
 
 #define EXPECT(what, status) expect_answer(#what, status, failing ? failing->what : 0)
 
-/* As EXPECT, for a call that needs space. ENOSPC anywhere in a merge fails that merge, so that the
- * history stays. The store then takes the disk for full, as under a quota. */
-#define EXPECT_OR_FULL(what, status)                                                               \
-	expect_answer(#what, status,                                                               \
-		      failing ? failing->what | (failing_status == ARY_NO_SPACE ? FAULT_SELF : 0) : 0)
+/* For a call that needs space. ENOSPC anywhere in a merge fails that merge, so that the history
+ * stays. The store then takes the disk for full, as under a quota. */
+static enum ary_status allow_full_disk(enum ary_status status)
+{
+	bool is_full = failing != NULL && failing_status == ARY_NO_SPACE;
+
+	return is_full && status == ARY_NO_SPACE ? ARY_OK : status;
+}
 
 static enum ary_status write_long(int key, const char *value)
 {
@@ -111,7 +114,7 @@ static void write_key(int key, const char *value)
 		assert_null(expected->certain);
 		return;
 	}
-	EXPECT_OR_FULL(write, status);
+	EXPECT(write, allow_full_disk(status));
 	if (status == ARY_OK) {
 		assert_false(expected->uncertain);
 		expected->certain = value;
@@ -168,7 +171,7 @@ static void read_keys(void)
 static void compact(void)
 {
 	if (store.store != NULL)
-		EXPECT_OR_FULL(compact, store_test_compact(&store).status);
+		EXPECT(compact, allow_full_disk(store_test_compact(&store).status));
 }
 
 static void verify_log(void *context, const struct ary_segment_report *log)

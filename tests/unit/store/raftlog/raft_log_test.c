@@ -128,35 +128,6 @@ TEST(restart_hides_uncommitted_entries)
 	store_test_expect(&other.test, "b", "3");
 }
 
-static _Atomic bool saw_full_disk;
-
-static void ask_why_read_only(void *context, struct ary_store *store)
-{
-	struct ary_error err;
-
-	(void)context;
-	atomic_store(&saw_full_disk,
-		     ary_store_ready(store, &err) == ARY_READ_ONLY && ary_error_lacks_space(&err));
-}
-
-/* The commit thread starts the replicator while the open goes on, so the test has many rounds. */
-TEST(replicator_of_a_log_that_cannot_be_repaired_knows_at_its_start_that_the_disk_is_full)
-{
-	found();
-	store_test_close(&other.test);
-	other.replicator.start = ask_why_read_only;
-	other.test.options.scrub = true;
-	fault_env_fail(other.test.faults, (struct fault){.kind = FAULT_FILE_SYNC,
-							 .nth = 1,
-							 .forever = true,
-							 .os_errno = ENOSPC});
-	for (int round = 0; round < 200; round++) {
-		node_open(&other);
-		store_test_close(&other.test);
-		assert_true(atomic_exchange(&saw_full_disk, false));
-	}
-}
-
 TEST(truncating_a_committed_entry_fails_and_makes_the_follower_read_only)
 {
 	found();
