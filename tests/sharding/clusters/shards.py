@@ -266,8 +266,10 @@ class ShardedSite(Site):
                 f"the ranges are {sorted(ranges)}, but {shard} has {placements}"
             for prefix, placement in placements.items():
                 owner = self.owner(prefix)
+                # A route ends with the addresses that were down when it was written.
+                urls = [placement.get("at", ""), *placement.get("also", [])]
                 assert (placement["state"] == "here" if owner is shard else
-                        [placement.get("at"), *placement.get("also", [])] == owner.urls() and
+                        sorted(urls) == sorted(owner.urls()) and
                         placement.get("store") == owner.shard_id()), \
                     f"{owner} owns {prefix!r}, but {shard} has {placements}"
 
