@@ -32,7 +32,10 @@ BOUNDS = {
     "import": (LINEAR, LEVEL, 12)}
 REQUESTS = 30  # of each kind
 # No timer ends a job.
-COMMON = ("--gather-us-max", "0", "--shutdown-timeout-ms", "10m")
+COMMON = ("--gather-us-max", "0", "--shutdown-timeout-ms", "10m",
+          # On a disk, segments grow with the store, and so does their number. That number has its
+          # own dimension.
+          "--rotate-bytes", "1GiB")
 # By default, the size of a store decides whether it gets a hint file.
 OPTIONS = (*COMMON, "--checkpoint-bytes-min", "1T")
 WITH_HINT_FILE = (*COMMON, "--checkpoint-bytes-min", "1")
