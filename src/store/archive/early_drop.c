@@ -7,6 +7,8 @@
 #include "base/number.h"
 #include "store/archive/table_private.h"
 
+#define WARNING_INTERVAL_NS UINT64_C(60000000000)
+
 static const struct {
 	const char *name;
 	const char *hint;
@@ -28,7 +30,13 @@ void ary_archive_report_early_drop(struct ary_store *store, struct ary_archive_r
 				   enum ary_early_drop_reason reason)
 {
 	uint64_t reach_ms = ary_less_u64(ary_wall_ms(store->options.env), last.time_ms);
+	uint64_t now_ns = ary_monotonic_ns(store->options.env);
+	_Atomic uint64_t *next_ns = &store->archive->next_warning_ns[reason];
+
 	atomic_fetch_add(&store->archive->early_drops, 1);
+	if (now_ns < atomic_load(next_ns))
+		return;
+	atomic_store(next_ns, now_ns + WARNING_INTERVAL_NS);
 	ary_diag(ARY_DIAG_WARN, "history_dropped_early",
 		 "reason=%s since_seq=%" PRIu64 " reaches_back_seconds=%" PRIu64
 		 " hint=\"changes up to this revision can no longer be undone; %s\"",

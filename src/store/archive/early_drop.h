@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Early drops: history that is dropped before its retention time `history_ms` is over. Operators
- * rely on that retention for undo, so each early drop is logged as a warning and counted.
+ * rely on that retention for undo, so early drops are counted, and logged as warnings.
  *
  * Threads: any. */
 #ifndef ARY_STORE_ARCHIVE_EARLY_DROP_H
@@ -16,10 +16,12 @@ enum ary_early_drop_reason {
 	ARY_EARLY_DROP_WRITE_FAILED,
 	ARY_EARLY_DROP_FILE_MISSING,
 	ARY_EARLY_DROP_DAMAGED,
+	ARY_EARLY_DROP_REASONS,
 };
 
 /* Logs a warning that the history up to LAST was dropped before its retention time was over, and
- * counts the drop. */
+ * counts the drop. Logs each REASON at most once a minute, as a full volume drops history with
+ * every compaction. */
 void ary_archive_report_early_drop(struct ary_store *store, struct ary_archive_ref last,
 				   enum ary_early_drop_reason reason);
 

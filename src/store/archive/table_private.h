@@ -3,6 +3,7 @@
 #ifndef ARY_STORE_ARCHIVE_TABLE_PRIVATE_H
 #define ARY_STORE_ARCHIVE_TABLE_PRIVATE_H
 
+#include "store/archive/early_drop.h"
 #include "store/archive/horizons.h"
 #include "store/archive/table.h"
 
@@ -21,6 +22,8 @@ struct ary_archive_table {
 	/* The following fields change while the store runs. */
 	/* how often history was dropped before its retention time was over */
 	_Atomic uint64_t early_drops;
+	/* for each reason of an early drop, the monotonic time from which it is logged again */
+	_Atomic uint64_t next_warning_ns[ARY_EARLY_DROP_REASONS];
 	/* Held from raising the horizon until the files are removed, because meanwhile their bytes
 	 * count neither as history nor as free. Taken before `lock`. */
 	struct ary_mutex removal_lock;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a store that begins to refuse writes reports that once, with what to do, and reports
- * once that it accepts them again. */
+ * once that it accepts them again. A lasting lack of space does not flood the log. */
 /* Tier: tsan */
 #include <errno.h>
 #include <fcntl.h>
@@ -98,6 +98,29 @@ TEST(disk_full_and_its_recovery_are_each_logged_once)
 		wait_for("event=disk_has_room ", round);
 	}
 	assert_int_equal(times_told("event=disk_full "), 2);
+}
+
+/* Each compaction exceeds the limit of the history. */
+static void drop_history(void)
+{
+	store_test_set(&store, "k", "the first value");
+	store_test_set(&store, "k", "the second value");
+	assert_int_equal(store_test_compact(&store).status, ARY_OK);
+}
+
+TEST(early_drops_of_history_are_all_counted_but_logged_once_a_minute)
+{
+	store.options.history_bytes_max = 1;
+	store_test_open(&store);
+	fault_env_hold_clock(store.faults, true);
+	for (int i = 0; i < 3; i++)
+		drop_history();
+	fault_env_hold_clock(store.faults, false);
+	assert_int_equal(store_test_stats(&store).history_early_drops, 3);
+	assert_int_equal(times_told("event=history_dropped_early "), 1);
+	fault_env_pass_time(store.faults, UINT64_C(60000000000));
+	drop_history();
+	assert_int_equal(times_told("event=history_dropped_early "), 2);
 }
 
 TEST(switch_to_read_only_is_logged_once)
