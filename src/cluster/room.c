@@ -312,6 +312,9 @@ static void measure(struct ary_cluster *cluster)
 			ARY_DIAG_ERROR, "replication_stopped",
 			"full=%s hint=\"give this node more room, or delete keys at another node\"",
 			room.stop == ARY_ROOM_STOP_DISK ? "disk" : "memory");
+	else if (room.stop == ARY_ROOM_NO_STOP && state->own.stop != ARY_ROOM_NO_STOP)
+		ary_diag(ARY_DIAG_INFO, "replication_resumed",
+			 "hint=\"this node takes entries again\"");
 	state->own = room;
 	state->measured_ms = now_ms;
 	state->measured_seq = ary_visibility_seq(store);
