@@ -16,7 +16,7 @@ static void assert_diff(const char *old, const char *new, const char *wanted)
 
 	assert_true(ary_line_diff_append(ary_bytes_of(old), ary_bytes_of(new), &out));
 	assert_true(ary_buf_append_nul(&out));
-	assert_string_equal(out.data, wanted);
+	assert_string_equal((const char *)out.data, wanted);
 	ary_buf_release(&out);
 }
 
