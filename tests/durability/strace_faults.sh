@@ -36,31 +36,40 @@ export LSAN_OPTIONS=detect_leaks=0
 # that nobody reads. A command that only reads does without OPTIONS, and any without TIMELINES. The
 # look at a file before it is closed or removed only decides whether it is freed in steps. A
 # compaction that cannot create the folder of the history warns, and drops that history.
+#
+# ENOSPC has rows of its own. A command that only reads then opens the store read-only. The repair
+# of the log's end does without its rewrite. A compaction fails rather than drop its history.
 exit_table='
 openat                  EIO,ENOSPC,EINTR+       0,3  0,3  0,3
 newfstatat,fstat,statx  EIO,ENOSPC,EINTR+       0,3  0,3  0,3
-getdents64,fcntl        EIO,ENOSPC,EINTR+       3    3    3
+getdents64,fcntl        EIO,EINTR+              3    3    3
+getdents64,fcntl        ENOSPC                  0,3  3    3
 flock                   EIO,ENOSPC,EINTR+       0,3  0,3  0,3
-mkdir,mkdirat           EIO,ENOSPC,EINTR+       -    3    0
+mkdir,mkdirat           EIO,EINTR+              -    3    0
+mkdir,mkdirat           ENOSPC                  -    3    3
 renameat                EIO,ENOSPC,EINTR+       -    0    3
 unlinkat                EIO,ENOSPC,EINTR+       0,3  0,3  0,3
 ftruncate               EIO,ENOSPC,EINTR+       0,3  0,3  0,3
-pread64                 EIO,ENOSPC,EINTR+       3    3    3
-pread64                 ZERO                    0,3  0,3  0,3
+pread64                 EIO,EINTR+              3    3    3
+pread64                 ENOSPC,ZERO             0,3  0,3  0,3
 pwrite64                EIO,ENOSPC,EINTR+,ZERO  0,3  0,3  0,3
 openat,newfstatat,fstat,statx,getdents64,fcntl,flock,mkdir,mkdirat,unlinkat,renameat  EINTR  0 0 0
 ftruncate,pread64,pwrite64                                                            EINTR  0 0 0
-fsync                   EIO,ENOSPC,EINTR,EINTR+ 3    0,3  3
-fdatasync               EIO,ENOSPC,EINTR,EINTR+ 3    3    3
+fsync                   EIO,EINTR,EINTR+        3    0,3  3
+fsync                   ENOSPC                  0,3  0,3  3
+fdatasync               EIO,EINTR,EINTR+        3    3    3
+fdatasync               ENOSPC                  0,3  3    3
 close,fstatfs           EIO,ENOSPC,EINTR,EINTR+ 0    0    0
+fadvise64,mmap,preadv2  EIO,ENOSPC,EINTR,EINTR+,ZERO  0  -  -
 '
 # HTTP statuses of GET, PUT, DELETE and POST /compact, and the exit status of the server. 500 of a
 # write is an unknown outcome, or a write that is not stored; 503 is a store that takes no more. One
 # file that cannot be opened is WATERMARK, whose absence a compaction does not mind; one write that
 # does not matter is that of newlines behind the log. If preadv2 fails, a reader thread reads again.
+# If no file can be opened for lack of space, the server may take that for an exhausted quota.
 http_table='
 openat                        EIO,EINTR+             200     201         204         200,500     0
-openat                        ENOSPC                 200     201         204         200,507     0
+openat                        ENOSPC                 200     201,507     204         200,507     0
 newfstatat,fstat,statx        EIO,EINTR+             200     201         204         200,500     0
 newfstatat,fstat,statx        ENOSPC                 200     201         204         200,507     0
 renameat                      EIO,EINTR+             200     201,503     204         503         3
@@ -73,7 +82,8 @@ pwrite64                      ENOSPC                 200     201,507     204,507
 fdatasync                     EIO,ENOSPC,EINTR,EINTR+ 200     201,500,503 204,500,503 200,500,503 3
 fsync                         EIO,ENOSPC,EINTR,EINTR+ 200     201,503     204,503     200,503     3
 openat,newfstatat,fstat,statx EINTR                  200     201         204         200         0
-mkdirat                       EIO,ENOSPC,EINTR,EINTR+ 200     201         204         200         0
+mkdirat                       EIO,EINTR,EINTR+       200     201         204         200         0
+mkdirat                       ENOSPC                 200     201         204         507         0
 renameat,unlinkat             EINTR                  200     201         204         200         0
 pread64,pwrite64              EINTR                  200     201         204         200         0
 preadv2                       EIO,ENOSPC,EINTR,EINTR+,ZERO 200 201       204         200         0
