@@ -72,7 +72,7 @@ static enum ary_status check_opened(int fd, const struct posix_dir *dir, const c
 	if (!S_ISREG(status.st_mode))
 		return ary_fail(err, ARY_IO, "%s/%s is not a regular file", dir->path, name);
 	/* A file that was just created is no link, whoever owns it. */
-	return flags & O_EXCL ? ARY_OK : ary_posix_owner_check(dir, name, flags, &status, err);
+	return (flags & O_EXCL) ? ARY_OK : ary_posix_owner_check(dir, name, flags, &status, err);
 }
 
 static int try_open(int at, const char *name, int flags)

@@ -16,6 +16,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/number.h"
 #include "index/index_private.h"
 
 struct ary_index *ary_index_create(const struct ary_hash_secret *secret)
@@ -191,7 +192,7 @@ void ary_index_get_many(struct ary_index *index, const struct ary_bytes *keys, s
 	struct ary_entry entry;
 
 	for (size_t first = 0; first < count; first += STEP_KEYS) {
-		size_t step = count - first < STEP_KEYS ? count - first : STEP_KEYS;
+		size_t step = (size_t)ary_min_u64(count - first, STEP_KEYS);
 
 		for (size_t i = 0; i < step; i++) {
 			hashes[i] = ary_hash(&index->secret, keys[first + i]);

@@ -279,7 +279,7 @@ TEST(value_read_twice_is_served_from_the_cache)
 TEST(slow_client_gets_the_whole_cached_document_although_it_is_overwritten)
 {
 	enum { BYTES = 400000, GETS = 40 };
-	static const char get[] = "GET /keys/slow HTTP/1.1\r\nHost: h\r\nOrigin: http://a\r\n\r\n";
+	static const char ask[] = "GET /keys/slow HTTP/1.1\r\nHost: h\r\nOrigin: http://a\r\n\r\n";
 	static char value[BYTES];
 	struct rest *rest = *state;
 	int fd = wire_open(rest->server->port);
@@ -287,7 +287,7 @@ TEST(slow_client_gets_the_whole_cached_document_although_it_is_overwritten)
 	memset(value, 'a', BYTES);
 	rest_expect_put(rest, "/keys/slow", value, BYTES, 201);
 	for (int i = 0; i < GETS; i++)
-		assert_true(wire_send(fd, get, sizeof(get) - 1));
+		assert_true(wire_send(fd, ask, sizeof(ask) - 1));
 	for (int i = 0; i < GETS; i++) {
 		struct wire_reply reply;
 

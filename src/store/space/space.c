@@ -156,8 +156,10 @@ uint64_t ary_space_free_bytes(const struct ary_store *store, enum ary_space_user
 bool ary_space_read_volume(const struct ary_store *store, bool is_exact, uint64_t *free_bytes_out,
 			   uint64_t *total_bytes_out)
 {
-	if ((is_exact ? ary_dir_space_exact : ary_dir_space)(store->dir, free_bytes_out,
-							     total_bytes_out, NULL) != ARY_OK)
+	enum ary_status status =
+		is_exact ? ary_dir_space_exact(store->dir, free_bytes_out, total_bytes_out, NULL)
+			 : ary_dir_space(store->dir, free_bytes_out, total_bytes_out, NULL);
+	if (status != ARY_OK)
 		return false;
 	*free_bytes_out += store->space->quota.ballast_bytes;
 	return true;

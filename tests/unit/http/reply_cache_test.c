@@ -62,6 +62,7 @@ static bool get(uint64_t seq, size_t size)
 	bytes[0] = bytes[size - 1] = (uint8_t)seq;
 	ary_reply_cache_offer(replies, &lookup, &value);
 	ary_reply_cache_unref(&lookup);
+	/* cppcheck-suppress knownConditionTrueFalse ; it thinks that expect_intact never returns */
 	return cached != NULL;
 }
 

@@ -114,6 +114,7 @@ static void follow(struct ary_feed *feed, uint64_t copy[KEYS], bool is_one)
 		copy[strtoul(key, NULL, 10)] = item.seq;
 		if (is_one)
 			return;
+		/* cppcheck-suppress knownConditionTrueFalse ; it overlooks the `continue` */
 	} while (item.kind != ARY_FEED_MARK);
 }
 
