@@ -149,8 +149,7 @@ static void retry(struct ary_forward *forward)
 	struct ary_forwards *forwards = forward->forwards;
 
 	if (is_ordered(forward->write)) {
-		fail(forward, ARY_BUSY,
-		     "the leader has changed, or has no quorum; nothing was stored");
+		fail(forward, ARY_BUSY, "the leader changed or has no quorum; nothing was stored");
 		return;
 	}
 	/* A late retry could overwrite what was written long after its client has left. */
