@@ -205,7 +205,7 @@ static enum ary_status evaluate(struct ary_scope *scope, const struct entry *ent
 	struct ary_buf unescaped = {.size = 0};
 	struct ary_bytes text = entry->spelling;
 
-	if (entry->quote != 0 && memchr(text.data, '\\', text.size) != NULL) {
+	if (entry->quote != 0 && text.size > 0 && memchr(text.data, '\\', text.size) != NULL) {
 		if (!ary_buf_reserve(&unescaped, text.size))
 			return ary_fail(err, ARY_NO_MEMORY, "no memory for a value");
 		unescape(entry, &unescaped);
