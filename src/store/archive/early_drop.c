@@ -7,7 +7,7 @@
 #include "base/number.h"
 #include "store/archive/table_private.h"
 
-#define WARNING_INTERVAL_NS UINT64_C(60000000000)
+enum { WARNING_INTERVAL_MS = 60000 };
 
 static const struct {
 	const char *name;
@@ -26,21 +26,31 @@ static const struct {
 	[ARY_EARLY_DROP_DAMAGED] = {"file_damaged", "check the disk; the file will be removed"},
 };
 
+/* Whether a warning would tell nothing new. A full volume drops history with every compaction. */
+static bool is_repeat(const struct ary_archive_table *table, enum ary_early_drop_reason reason,
+		      uint64_t reach_seconds, uint64_t now_ms)
+{
+	return (reason == ARY_EARLY_DROP_SIZE_LIMIT || reason == ARY_EARLY_DROP_FREE_SPACE) &&
+	       now_ms < atomic_load(&table->next_warning_ms[reason]) &&
+	       reach_seconds >= atomic_load(&table->warned_reach_seconds);
+}
+
 void ary_archive_report_early_drop(struct ary_store *store, struct ary_archive_ref last,
 				   enum ary_early_drop_reason reason)
 {
-	uint64_t reach_ms = ary_less_u64(ary_wall_ms(store->options.env), last.time_ms);
-	uint64_t now_ns = ary_monotonic_ns(store->options.env);
-	_Atomic uint64_t *next_ns = &store->archive->next_warning_ns[reason];
+	struct ary_archive_table *table = store->archive;
+	uint64_t reach_seconds = ary_less_u64(ary_wall_ms(store->options.env), last.time_ms) / 1000;
+	uint64_t now_ms = ary_monotonic_ms(store->options.env);
 
-	atomic_fetch_add(&store->archive->early_drops, 1);
-	if (now_ns < atomic_load(next_ns))
+	atomic_fetch_add(&table->early_drops, 1);
+	if (is_repeat(table, reason, reach_seconds, now_ms))
 		return;
-	atomic_store(next_ns, now_ns + WARNING_INTERVAL_NS);
+	atomic_store(&table->next_warning_ms[reason], now_ms + WARNING_INTERVAL_MS);
+	atomic_store(&table->warned_reach_seconds, reach_seconds);
 	ary_diag(ARY_DIAG_WARN, "history_dropped_early",
 		 "reason=%s since_seq=%" PRIu64 " reaches_back_seconds=%" PRIu64
 		 " hint=\"changes up to this revision can no longer be undone; %s\"",
-		 reasons[reason].name, last.seq, reach_ms / 1000, reasons[reason].hint);
+		 reasons[reason].name, last.seq, reach_seconds, reasons[reason].hint);
 }
 
 void ary_archive_early_drop(struct ary_store *store, struct ary_archive_ref last,

@@ -20,8 +20,8 @@ enum ary_early_drop_reason {
 };
 
 /* Logs a warning that the history up to LAST was dropped before its retention time was over, and
- * counts the drop. Logs each REASON at most once a minute, as a full volume drops history with
- * every compaction. */
+ * counts the drop. A drop for lack of room is logged again only after a minute, or if history has
+ * become shorter than the last warning says. */
 void ary_archive_report_early_drop(struct ary_store *store, struct ary_archive_ref last,
 				   enum ary_early_drop_reason reason);
 

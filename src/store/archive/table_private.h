@@ -23,7 +23,8 @@ struct ary_archive_table {
 	/* how often history was dropped before its retention time was over */
 	_Atomic uint64_t early_drops;
 	/* for each reason of an early drop, the monotonic time from which it is logged again */
-	_Atomic uint64_t next_warning_ns[ARY_EARLY_DROP_REASONS];
+	_Atomic uint64_t next_warning_ms[ARY_EARLY_DROP_REASONS];
+	_Atomic uint64_t warned_reach_seconds; /* how far back history went at the last warning */
 	/* Held from raising the horizon until the files are removed, because meanwhile their bytes
 	 * count neither as history nor as free. Taken before `lock`. */
 	struct ary_mutex removal_lock;

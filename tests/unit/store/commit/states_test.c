@@ -12,6 +12,7 @@
 #include "lib/store/files.h"
 #include "lib/store/fixture.h"
 #include "lib/test.h"
+#include "store/archive/early_drop.h"
 
 enum { WAITS_MAX = 2000 };
 
@@ -121,6 +122,35 @@ TEST(early_drops_of_history_are_all_counted_but_logged_once_a_minute)
 	fault_env_pass_time(store.faults, UINT64_C(60000000000));
 	drop_history();
 	assert_int_equal(times_told("event=history_dropped_early "), 2);
+}
+
+/* Reports a drop that leaves HOURS of history. Returns how many drops were logged by now. */
+static int report_drop(enum ary_early_drop_reason reason, uint64_t hours)
+{
+	struct ary_archive_ref last = {.seq = 1,
+				       .time_ms = ary_wall_ms(store.options.env) - hours * 3600000};
+
+	ary_archive_report_early_drop(store.store, last, reason);
+	return times_told("event=history_dropped_early ");
+}
+
+TEST(a_drop_that_leaves_less_history_is_logged_at_once)
+{
+	store_test_open(&store);
+	fault_env_hold_clock(store.faults, true);
+	assert_int_equal(report_drop(ARY_EARLY_DROP_FREE_SPACE, 5), 1);
+	assert_int_equal(report_drop(ARY_EARLY_DROP_FREE_SPACE, 6), 1);
+	assert_int_equal(report_drop(ARY_EARLY_DROP_FREE_SPACE, 2), 2);
+	assert_int_equal(report_drop(ARY_EARLY_DROP_SIZE_LIMIT, 4), 3);
+	assert_int_equal(report_drop(ARY_EARLY_DROP_FREE_SPACE, 3), 4);
+	fault_env_hold_clock(store.faults, false);
+}
+
+TEST(each_damaged_archive_file_is_logged)
+{
+	store_test_open(&store);
+	assert_int_equal(report_drop(ARY_EARLY_DROP_DAMAGED, 1), 1);
+	assert_int_equal(report_drop(ARY_EARLY_DROP_DAMAGED, 2), 2);
 }
 
 TEST(switch_to_read_only_is_logged_once)
