@@ -37,8 +37,8 @@ export LSAN_OPTIONS=detect_leaks=0
 # look at a file before it is closed or removed only decides whether it is freed in steps. A
 # compaction that cannot create the folder of the history warns, and drops that history.
 #
-# ENOSPC has rows of its own. A command that only reads then opens the store read-only. The repair
-# of the log's end does without its rewrite. A compaction fails rather than drop its history.
+# ENOSPC differs, and has rows of its own. A command that only reads opens the store read-only. The
+# repair of the log's end does without its rewrite. A compaction fails, and keeps the history.
 exit_table='
 openat                  EIO,ENOSPC,EINTR+       0,3  0,3  0,3
 newfstatat,fstat,statx  EIO,ENOSPC,EINTR+       0,3  0,3  0,3
