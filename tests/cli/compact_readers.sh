@@ -42,7 +42,8 @@ compact() {
 
 # More than the buffers of two sockets can take.
 head -c 16M /dev/urandom >value
-serve --history 0
+# On a disk, a small store has small segments by default, and only a large one is truncated.
+serve --history 0 --rotate-bytes 1GiB
 check "the value is stored" curl -sSf -o out -T value "$server_url/keys/large"
 read_slowly download /keys/large
 downloader=$reader
