@@ -104,7 +104,9 @@ static bool decode_last(const struct alphabet *alphabet, struct ary_bytes text, 
 
 	if (!decode_group(alphabet, group, bytes) || bytes[text.size - 1] != 0)
 		return false;
-	memcpy(out, bytes, text.size - 1);
+	out[0] = bytes[0];
+	if (text.size == 3)
+		out[1] = bytes[1];
 	return true;
 }
 

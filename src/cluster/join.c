@@ -231,14 +231,14 @@ static void set_initial_members_locked(struct ary_cluster *cluster) ARY_REQUIRES
 
 	cluster->members.count = peers->count;
 	for (size_t peer = 0; peer < peers->count; peer++) {
-		struct ary_member *member = &cluster->members.all[peer];
-
-		*member = (struct ary_member){
+		struct ary_member member = {
 			.id = peer == peers->self ? cluster->node.id
 						  : cluster->by_peer[peer].hello.id,
 			.role = ARY_MEMBER_VOTER,
 		};
-		memcpy(member->address, peers->names[peer], sizeof(member->address));
+
+		memcpy(member.address, peers->names[peer], sizeof(member.address));
+		cluster->members.all[peer] = member;
 	}
 }
 

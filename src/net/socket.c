@@ -16,6 +16,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "base/analyzer.h"
 #include "base/bytes.h"
 #include "base/number.h"
 
@@ -430,10 +431,12 @@ bool ary_net_replace(int fd, int with_fd)
 {
 	int result;
 
+	ARY_DUP_BEGIN
 	do
 		result = dup3(with_fd, fd, O_CLOEXEC);
 	while (result < 0 && (errno == EINTR || errno == EBUSY));
 	return result >= 0;
+	ARY_DUP_END
 }
 
 enum ary_status ary_net_open_pair(int ends[2], struct ary_error *err)

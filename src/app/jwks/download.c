@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "app/jwks/freshness.h"
+#include "base/check.h"
 #include "base/number.h"
 #include "env/env.h"
 #include "http/upstream/dial.h"
@@ -238,6 +239,7 @@ static enum ary_status follow(CURL *curl, struct ary_download *download, const c
 		if (next == NULL || status != ARY_OK)
 			break;
 		url = (const char *)target.data;
+		ARY_CHECK(url != NULL);
 	}
 	ary_buf_release(&target);
 	return status;

@@ -133,7 +133,7 @@ enum ary_status ary_certificate_open(struct ary_certificate *certificate,
 	enum ary_status status;
 
 	certificate->ca_path = config->tls_ca;
-	if (*config->tls_cert == '\0' && *config->tls_key == '\0' && paths[CLIENT_CA] == NULL)
+	if (*config->tls_cert == '\0' && *config->tls_key == '\0' && *config->tls_client_ca == '\0')
 		return ARY_OK;
 	if (*config->tls_cert == '\0' || *config->tls_key == '\0')
 		return ary_fail(err, ARY_INVALID, "HTTPS needs both --tls-cert and --tls-key");

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/alloc.h"
+#include "base/check.h"
 #include "base/number.h"
 
 /* The two printf arguments for "%.*s" that show PREFIX, cut to 60 bytes. */
@@ -92,8 +93,11 @@ const struct ary_ownership_range *ary_ownership_find(const struct ary_ownership 
 						     struct ary_bytes prefix)
 {
 	const struct ary_ownership_range key = {.prefix = prefix};
+	const struct ary_ownership_range *range =
+		bsearch(&key, owners->ranges, owners->count, sizeof(key), compare_ranges);
 
-	return bsearch(&key, owners->ranges, owners->count, sizeof(key), compare_ranges);
+	ARY_CHECK(range != NULL);
+	return range;
 }
 
 /* ---- Claims ---- */

@@ -10,6 +10,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/analyzer.h"
 #include "base/bytes.h"
 #include "base/number.h"
 
@@ -46,6 +47,7 @@ static _Noreturn void become_witness(pid_t parent, int socket)
 		if (ary_signal_relay_forwards(number))
 			size += (size_t)snprintf(numbers + size, sizeof(numbers) - size, "%d ",
 						 number);
+	ARY_DUP_BEGIN
 	if (prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && getppid() == parent &&
 	    dup2(socket, STDIN_FILENO) >= 0 && dup2(socket, STDOUT_FILENO) >= 0) {
 		closefrom(STDERR_FILENO);
@@ -54,6 +56,7 @@ static _Noreturn void become_witness(pid_t parent, int socket)
 		execle("/bin/sh", "sh", "-c", WITNESS_SCRIPT, "signal-witness", numbers,
 		       (char *)NULL, environment);
 	}
+	ARY_DUP_END
 	_exit(1);
 }
 

@@ -231,8 +231,8 @@ static void watch(struct watchdog *dog)
 /* The life of the supervisor. All signals are blocked. */
 static _Noreturn void supervise(struct watchdog *dog)
 {
+	static struct order order; /* putenv keeps a pointer to its variable */
 	pid_t self = getpid();
-	struct order order;
 	sigset_t set;
 	int gate[2];
 

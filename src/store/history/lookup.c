@@ -142,7 +142,7 @@ enum ary_status ary_lookup_cut(struct ary_lookup *lookup, uint64_t last, struct 
 	const struct ary_store *store = lookup->files->store;
 	size_t block = (size_t)(lookup->start / store->options.key_index_block_bytes);
 	size_t *high = &lookup->candidates.count;
-	if (ary_lookup_summary(lookup, block)->seq_max <= last)
+	if (lookup->key_index.blocks[block].summary.seq_max <= last)
 		return ARY_OK;
 	for (size_t low = 0; low < *high;) {
 		size_t middle = low + (*high - low) / 2;

@@ -68,8 +68,10 @@ static void take_value(struct reader *reader, uint64_t key)
  * keys, because a server may answer a repeated key only once. */
 static uint64_t key_at(const struct load_exchange *exchange, unsigned i)
 {
-	uint64_t slice = load_settings.keys / load_settings.page;
+	uint64_t slice = load_settings.page > 0 ? load_settings.keys / load_settings.page : 0;
 
+	if (slice == 0)
+		load_die("page must be from 1 to keys");
 	return i * slice + load_mix(exchange->key * load_settings.page + i) % slice;
 }
 
