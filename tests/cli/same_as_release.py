@@ -38,10 +38,10 @@ KINDS = {"plain": 5, "compacted": 2, "limited": 1, "cache": 1, "shard": 2, "miss
 LINES_OF_A_COPY = {"missing": 3, "empty": 3, "torn": 3, "held": sys.maxsize}
 CRASHES = [b"%d" % -signal.SIGABRT, b"%d" % -signal.SIGSEGV, b"hangs"]
 TIME = re.compile(rb"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?Z|(?<!\d)[1-9]\d{12}(?!\d)")
+RANDOM_ID = re.compile(rb'((?:store|store_id|timeline)"?[ :=]+"?)\d{6,}')
 NOISE = [(re.compile(pattern), text) for pattern, text in [
     (rb'"crc":"\w{8}"', b'"crc":CRC'),
     (rb'(version"?[ :=]+"?)\d+\.\d+\.\d+', rb"\1VERSION"),
-    (rb'((?:store|store_id|timeline)"?[ :=]+"?)\d{6,}', rb"\1ID"),
     (rb'((?:_ms|_us|seconds)"?[ :=]+)[\d.]{1,9}\b', rb"\1DURATION"),
     (rb"(process|pid)([ =])\d+", rb"\1\2PID"),
     (rb"aryavarth-[0-9a-f]{16}", b"aryavarth-ID"),
@@ -68,6 +68,7 @@ TYPE_IS_GONE = re.compile(rb"aryavarth: stored, but the key's type .* is gone.*\
 
 def normalize(text):
     """Returns TEXT without noise, and the times in it as seconds."""
+    text = RANDOM_ID.sub(rb"\1ID", text)  # one of 13 digits looks like a time
     times = [int(found) / 1000 if found.isdigit() else
              datetime.fromisoformat(found.decode()).timestamp() for found in TIME.findall(text)]
     text = TIME.sub(b"TIME", text)
@@ -245,7 +246,11 @@ class Twin:
                 stderr.replace(bytes(self.folder), b"FOLDER"))
 
     def paths(self):
-        return [self.store, *sorted(self.store.rglob("*"))] if self.store.exists() else []
+        """Segments come in the order of their numbers."""
+        if not self.store.exists():
+            return []
+        return [self.store, *sorted(self.store.rglob("*"), key=lambda path: re.sub(
+            r"(?<=/logs/)\d+", lambda number: number[0].zfill(20), str(path)))]
 
     def data(self):
         """The names of the files with the inherited options, and the records of all segments.
