@@ -90,7 +90,10 @@ class Clients:
         clients = each(tokens, lambda token: expect(
             self.open("GET /changes?prefix=shared/&after=now&follow", token=token), 200,
             text=b'"Mark"'))
-        self.put("shared/news", padding + NEWS)
+        # A long value comes in base64, so the news is a change of its own.
+        if padding:
+            self.put("shared/padding", padding)
+        self.put("shared/news", NEWS)
         self.box.pause()
         each(clients, lambda client: expect_more(client, NEWS))
 

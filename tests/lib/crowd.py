@@ -3,6 +3,7 @@
 import re
 import resource
 import socket
+import time
 
 from failures import PATIENCE_SECONDS
 from nodes import ADMIN, HOST
@@ -28,10 +29,12 @@ def send_head(node, request, headers=None, token=ADMIN, is_narrow=False):
 
 def read_until(client, text):
     """Returns what has come, which lacks TEXT if the connection has ended first."""
-    received = bytearray()
+    received, deadline = bytearray(), time.monotonic() + PATIENCE_SECONDS
     try:
         while text not in received[-70000:] and (more := client.recv(65536)):
             received += more
+            # The marks of a watch keep the socket from timing out.
+            assert time.monotonic() < deadline, f"{text[:40]} has not come"
     except ConnectionResetError:
         pass
     return received
