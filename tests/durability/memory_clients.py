@@ -2,6 +2,7 @@
 """memory_clients.py PROGRAM CASE; see memory_clients.sh."""
 import select
 import sys
+import time
 
 import jwt_sign
 from crowd import metric, read_until, refusals, send_head, status_of
@@ -136,11 +137,13 @@ def reader_among_stalled(site):
 
 def idle_connections(site):
     node = site.node("node", *SMALL).serve()
+    begun = time.monotonic()
     clients = [send_head(node, "GET /keys/a") for _ in range(270)]
     assert all(b" 404 " in read_until(client, b"}\n") for client in clients)
     add_keys(node, 9000).expect(FULL)
     wait_for("idle connections yield to the keys", lambda: len(have_ended(clients)) > 50)
-    assert len(have_ended(clients)) < 200
+    # While memory is short, every connection is closed after 5 idle seconds.
+    assert len(have_ended(clients)) < 200 or time.monotonic() - begun > 5
 
 
 def uploads(site):
